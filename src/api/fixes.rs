@@ -205,7 +205,12 @@ impl FixBench<'_> {
         };
         let assessment = self.assess(&step)?;
         Ok(match aim {
-            Aim::Thresholds(_) => assessment.status() == Status::Pass,
+            Aim::Thresholds(_) => match assessment.status() {
+                Status::Pass => true,
+                // A cure stays worth showing if deployments are too rare to prove it.
+                Status::Inconclusive => assessment.tightest().is_some_and(|it| it.used == 0.0),
+                Status::Fail => false,
+            },
             Aim::Estimate { limit, .. } => estimate(&assessment) <= *limit,
         })
     }

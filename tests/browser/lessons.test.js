@@ -234,7 +234,7 @@ test("a presenter steps through a lesson one part at a time", async (t) => {
   await page.keyboard.press("Enter");
   await presenter.first("[data-grade]").waitFor();
   await assertVisibleParts("result");
-  assert.match(await presenter.text(".present"), /^66 %.*20 %/);
+  assert.match(await presenter.text(".present"), /^66%.*20%/);
 
   await page.keyboard.press("PageDown");
   await assertVisibleParts("finding");

@@ -218,7 +218,7 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
 fn lost_writes_come_first() {
     let lines = summary_of(include_str!("answers/promotion.toml"), "--trials 3", 0).lines;
     assert!(
-        (28.0..=32.0).contains(&number_after(&lines[0], "Lost writes: ")),
+        (28.0..=32.0).contains(&number_after(&lines[0], "Lost writes over the whole run: ")),
         "{lines:#?}"
     );
 }
@@ -230,7 +230,7 @@ fn lost_writes_come_first() {
 fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
     let options = "--vary ttl=5s,6s,7s --minimize stale_rate --trials 16";
     let first = &summary_of(FEW_KEYS, options, 0).lines[0];
-    assert!(first.ends_with("% (TTL 5 s)"), "{first}");
+    assert!(first.contains(": TTL 5 s ("), "{first}");
 }
 
 /// Two trials of a few seconds show the stale reads of neither TTL precisely.
@@ -240,7 +240,7 @@ fn cases_that_the_trials_cannot_separate_are_both_the_best() {
     let answer = summary_of(FEW_KEYS, options, 0);
 
     let first = &answer.lines[0];
-    assert!(first.ends_with("% (TTL 1 s and TTL 2 s)"), "{first}");
+    assert!(first.contains(": TTL 1 s or TTL 2 s ("), "{first}");
 }
 
 /// Old values last for about the TTL. The order of the values on the command line does not matter.
@@ -296,7 +296,10 @@ fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
 fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
     let options = "--set ttl=never --vary keys=5,6 --minimize staleness.max";
     let lines = summary_of(FEW_KEYS, options, 3).lines;
-    assert_eq!(lines[0], "INCONCLUSIVE: no case has a known max staleness");
+    assert_eq!(
+        lines[0],
+        "INCONCLUSIVE: max staleness unknown in every case"
+    );
 }
 
 /// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
@@ -554,7 +557,7 @@ fn a_harm_that_a_fault_interrupts_is_reported() {
     ] {
         let text = summary_of(scenario, options, 0).lines.join("\n");
         assert!(
-            text.contains("Failed flows before the fault: 100%"),
+            number_after(&text, "Failed flows after the fault: ") > 99.0,
             "{text}"
         );
     }

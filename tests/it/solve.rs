@@ -234,7 +234,7 @@ fn the_placement_among_all_regions_of_a_provider_is_found() {
 
     let summary = summary(&run(scenario, "").exits(0));
     let (verdict, _) = summary.split_once("Not exhaustive").expect(&summary);
-    for city in ["Sao Paulo", "Mumbai", "Sydney"] {
-        assert_eq!(verdict.matches(city).count(), 1, "{summary}");
+    for region in ["sa-east-1", "ap-south-1", "ap-southeast-2"] {
+        assert_eq!(verdict.matches(region).count(), 1, "{summary}");
     }
 }

@@ -62,9 +62,9 @@ fn a_comparison_of_many_systems_fits_a_screen() {
     assert!(text.lines().count() <= 35, "{text}");
 
     // The shortest TTL has the fewest stale reads.
-    let first = text.lines().find(|line| line.starts_with("system-with"));
+    let first = text.lines().find(|line| line.starts_with("  system-with"));
     assert!(
-        first.unwrap().starts_with("system-with-a-long-name-0 "),
+        first.unwrap().starts_with("  system-with-a-long-name-0 "),
         "{text}"
     );
     assert_text(text, stored("terminal/many_variants"));

@@ -55,7 +55,7 @@ pub(super) fn lines(
         statements(run, shown.collect())
     } else if !run.asks_nothing() {
         // With several cases, the verdict states the objective.
-        let objective = with_role(Role::Objective).filter(|_| run.is_single());
+        let objective = with_role(Role::Objective).filter(|it| it.cells.len() == 1);
         let all = objective.chain(harms(run, sheet)).filter(is_new);
         all.map(|it| statement(run, sheet, it)).unique().collect()
     } else if sheet.axis == Axis::Single && breakdown.is_none_or(|it| it.axis != Axis::Phases) {

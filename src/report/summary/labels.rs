@@ -159,7 +159,10 @@ impl DecidedRun<'_> {
         if !selection.is_taken_during_incidents() {
             let time = match selection.figure {
                 Figure::Utilization => "at its highest",
-                figure if figure.unit() == Unit::Share => "over the whole run",
+                Figure::LostWrites => "over the whole run",
+                figure if figure.unit() == Unit::Share && figure.is_diluted_by_calm() => {
+                    "over the whole run"
+                }
                 _ => return None,
             };
             return Some(time.to_owned());

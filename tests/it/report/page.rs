@@ -143,7 +143,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             has_question,
             "{scenario}"
         );
-        assert!(words(&page).contains("Presets assume"), "{scenario}");
+        assert!(words(&page).contains("(not published;"), "{scenario}");
     }
 }
 
@@ -163,16 +163,15 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 #[ignore = "slow"]
 fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     let folder = Folder::empty();
-    let run = folder.edgelag("run -q -o out --trials 2 --require write.p50<9s");
+    let run = folder.edgelag("run -o out --trials 2 --require write.p50<9s");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
-    run.set("warmup=10s").set("duration=30s").run();
-    let manifest = folder.json("out/run.json");
-    assert_eq!(manifest["answer"]["tables"].as_array().unwrap().len(), 2);
+    let text = run.set("warmup=10s").set("duration=30s").run().stdout();
+    assert!(text.matches("\n─").count() > 1, "{text}");
 
     let page = folder.text("out/report.html");
     let section = between(&page, r#"id="table""#, "</section>")[0];
     assert_eq!(section.matches("<table").count(), 1);
-    assert!(section.contains("Failed reads") && section.contains("Peak server load"));
+    assert!(section.contains("Read errors") && section.contains("Utilization"));
     assert!(!section.contains(r#"class="fresh""#));
 }
 
@@ -332,7 +331,7 @@ fn the_page_stays_below_its_size_limit() {
         .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("duration=40s").run().exits(0);
     assert!(folder.text("out/run.json").contains("\"locations\": 344"));
-    assert!(words(&folder.text("out/report.html")).contains("In 344 cities"));
+    assert!(words(&folder.text("out/report.html")).contains("from 339 locations"));
     let size = folder.bytes("out/report.html").len();
     assert!(size < 500_000, "{size} bytes");
 }

@@ -162,7 +162,7 @@ fn the_stale_read_on_the_page_has_the_main_cause() {
         folder.edgelag(&command).run().exits(0);
 
         let page = page::words(&folder.text("out/report.html"));
-        assert!(page.contains("Cause: edge caches."), "{page}");
+        assert!(page.contains("are stale (edge cache)"), "{page}");
         assert!(page.contains("Stale because the cache keeps"), "{page}");
     }
 }
@@ -224,7 +224,7 @@ fn an_overloaded_sample_passes_nothing() {
     assert!(
         overloaded
             .stdout()
-            .contains("Overloaded: the servers of IAD")
+            .contains("FAIL: overload, the servers of IAD")
     );
     folder
         .edgelag("run s.toml -o out --set site.db.servers=200")
@@ -245,7 +245,7 @@ fn an_unknown_queue_leaves_out_only_what_it_affects() {
 
     let latency = run("--require read.p99<10s").exits(3).stdout();
     assert!(
-        latency.contains("errors and staleness are inconclusive"),
+        latency.contains("INCONCLUSIVE: a sample can't reproduce the servers of IAD"),
         "{latency}"
     );
     let summary = folder.text("out/summary.csv");

@@ -162,8 +162,7 @@ fn a_long_sweep_gives_the_trend_and_a_short_table() {
     let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert!(
-        text.starts_with("From TTL 50 ms to 5 s, stale reads rise from ")
-            && text.contains("\nNot shown: 92 settings"),
+        text.contains("TTL 50 ms → 5 s: stale reads ") && text.contains("Best 20 of 100"),
         "{text}"
     );
 }

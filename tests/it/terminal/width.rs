@@ -1,5 +1,4 @@
-//! Everything that the program prints fits a terminal of 80 columns, and hidden characters become
-//! visible.
+//! Everything that the program prints fits a terminal, and hidden characters become visible.
 
 use std::fs;
 
@@ -65,18 +64,18 @@ fn run(folder: &Folder, command: &str) -> Ran {
 }
 
 /// Words that cannot be broken, such as paths, may be wider.
-fn is_too_wide(line: &str) -> bool {
+fn is_too_wide(line: &str, columns: usize) -> bool {
     let longest = line
         .split_whitespace()
         .map(UnicodeWidthStr::width)
         .max()
         .unwrap_or(0);
-    width(line) > 80 && longest < 60
+    width(line) > columns && longest < 60
 }
 
 #[test]
 #[ignore = "slow"]
-fn every_command_fits_80_columns() {
+fn summaries_fit_100_columns_and_all_else_80() {
     for command in COMMANDS {
         let ran = run(&Folder::empty(), command);
         let output = ran.stdout();
@@ -84,11 +83,13 @@ fn every_command_fits_80_columns() {
         assert_ne!(ran.code(), PANIC, "{command}: {messages}");
         assert!(!output.is_empty() || !messages.is_empty(), "{command}");
 
-        let wide: Vec<&str> = output
+        let has_summary = command.starts_with("run") || command.starts_with("why");
+        let columns = if has_summary { 100 } else { 80 };
+        let mut wide: Vec<&str> = output
             .lines()
-            .chain(messages.lines())
-            .filter(|line| is_too_wide(line))
+            .filter(|it| is_too_wide(it, columns))
             .collect();
+        wide.extend(messages.lines().filter(|it| is_too_wide(it, 80)));
         assert!(
             wide.is_empty(),
             "{command}: {} lines, such as\n{}",

@@ -59,9 +59,9 @@ fn the_key_that_another_refers_to_is_written_first() {
 #[ignore = "slow"]
 fn mixed_pages_need_three_changes_together() {
     let pages = "cache.edge.ttl = '7s'";
-    let assets = "cache.edge.ttl = '4s'";
-    let text =
-        site(pages, assets, PAGE_FIRST, "read = 'assets'") + "[variant.a]\n[variant.b]\nseed = 2";
+    let assets = "cache.edge.ttl = '9s'";
+    let text = site(pages, assets, PAGE_FIRST, "read = 'assets'")
+        + "[variant.a]\n[variant.b]\ntraffic = '2x'";
     let fixes = Fixes::with_options(&text, "--trials 16 --require flow_failures<2%");
 
     for combined in [

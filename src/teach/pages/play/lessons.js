@@ -174,7 +174,7 @@ class Lessons {
   /** The one figure of the lesson, as the start of a sentence. A yes or a no comes before it. */
   figure() {
     const { value, unit, label, yes_or_no } = this.lesson.figure;
-    const text = withUnbrokenUnits(`${value} ${unit}`.trim());
+    const text = withUnbrokenUnits(unit === "%" ? `${value}%` : `${value} ${unit}`.trim());
     const answer = h("b", {}, yes_or_no ?? text);
     const rest = yes_or_no ? `${text} ${label}` : label;
     return h("p", { id: "figure", tabindex: -1 }, answer, " ", rest);

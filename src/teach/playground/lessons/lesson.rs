@@ -116,7 +116,7 @@ pub struct LessonFigure {
 }
 
 impl LessonFigure {
-    /// The value with its unit, such as `66 %`.
+    /// The value with its unit, such as `66%`.
     pub fn text(&self) -> String {
         self.unit.write(self.value)
     }
@@ -175,6 +175,7 @@ impl Unit {
         let digits = edgelag_report::with_separators(number);
         match self {
             Unit::None => digits,
+            Unit::Percent => format!("{digits}%"),
             _ => format!("{digits} {}", self.symbol()),
         }
     }

@@ -46,7 +46,7 @@ struct FormulaText {
 struct GoalLine {
     label: String,
     value: String,
-    /// Such as `< 10 %`.
+    /// Such as `< 10%`.
     limit: String,
     status: Status,
     /// The 95 % interval if it leaves the goal undecided; otherwise empty.

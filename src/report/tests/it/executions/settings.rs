@@ -358,6 +358,7 @@ const NOT_COMPARED: &[&str] = &[
     ".title",
     ".effort",
     ".require",
+    ".show",
     ".minimize",
     ".maximize",
     ".limits",

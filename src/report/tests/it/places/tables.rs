@@ -86,7 +86,8 @@ impl Tables {
         of: impl Fn(&Row) -> f64,
     ) -> BTreeMap<String, Sums> {
         let mut by_key: BTreeMap<String, Sums> = BTreeMap::new();
-        for row in self.all(name) {
+        let is_of_whole_run = |row: &Row| row.0.get("phase").is_none_or(|it| it == "*");
+        for row in self.all(name).into_iter().filter(is_of_whole_run) {
             let sums = by_key.entry(row.text(key).to_owned()).or_default();
             if row.text("location") == "*" {
                 sums.total += of(&row);

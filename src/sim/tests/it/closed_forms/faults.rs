@@ -194,7 +194,11 @@ fn a_cold_cache_causes_an_origin_surge() {
 
     let surge = found.figure("*", "origin_surge", "mean");
     assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
-    assert_eq!(found.figure("*", "recovery", "max").value, 0.0);
+
+    // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal to
+    // them after 6.9 s.
+    let recovery = found.figure("*", "recovery", "max").value;
+    assert!((2.9..=6.9).contains(&recovery), "{recovery}");
     assert_eq!(found.figure("*", "recovered", "rate").value, 1.0);
 }
 

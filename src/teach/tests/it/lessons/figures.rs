@@ -133,22 +133,22 @@ fn other_numbers_in_the_texts_are_those_of_the_report() {
     }
 
     // The story of lesson 2 repeats lesson 1, and lesson 4 has no stale read.
-    assert_eq!(reported(2, &["r=1"], FRESH), "42 %");
-    assert_eq!(reported(4, &[], STALE), "0 %");
+    assert_eq!(reported(2, &["r=1"], FRESH), "42%");
+    assert_eq!(reported(4, &[], STALE), "0%");
 
-    // Lesson 5: at 5 s, a quarter of the 96 % hits and seven eighths of the 66 % stale reads go.
-    assert_eq!(reported(5, &["ttl=5s"], HITS), "70 %");
-    assert_eq!(reported(5, &["ttl=5s"], STALE), "8.3 %");
+    // Lesson 5: at 5 s, a quarter of the 96% hits and seven eighths of the 66% stale reads go.
+    assert_eq!(reported(5, &["ttl=5s"], HITS), "70%");
+    assert_eq!(reported(5, &["ttl=5s"], STALE), "8.3%");
 }
 
 /// Lesson 1 says that reads can go back in time even if each write waits for all copies.
 #[test]
 fn waiting_for_all_copies_does_not_keep_reads_in_order() {
     let went_back = ["read", "monotonic_reads_violations", "rate"];
-    assert_ne!(reported(4, &["r=1", "w=3"], went_back), "0 %");
+    assert_ne!(reported(4, &["r=1", "w=3"], went_back), "0%");
 }
 
-/// Expected: the closed form for a TTL, which gives 0.099 % for 8 s and 0.11 % for 9 s.
+/// Expected: the closed form for a TTL, which gives 0.099% for 8 s and 0.11% for 9 s.
 #[test]
 fn the_ttl_of_lesson_6_is_the_longest_that_keeps_the_limit() {
     let lesson = lesson(6);
