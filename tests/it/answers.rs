@@ -583,3 +583,19 @@ fn junit_has_an_error_if_the_objective_is_unknown() {
     let text = folder.edgelag(command).run().exits(3).stdout();
     assert!(text.contains(r#"errors="1""#), "{text}");
 }
+
+/// Nobody uses the replica that is down. The slowest of a few reads is no p99.
+#[test]
+fn a_percentile_of_a_few_operations_is_no_difference() {
+    let scenario = indoc! {"
+        trials = 2
+        show = ['read.p99']
+        namespace.kv = { keys = 1, replicas = ['IAD', 'SYD'], replication = 'multi-primary' }
+        client.users = { at = 'IAD', reads = '1/s', access.exponential.mean = '50ms' }
+        fault.far = { what.replica-down.at = 'SYD', for = '5s' }"};
+
+    for seed in 1..=5 {
+        let line = &summary_of(scenario, &format!("--seed {seed}"), 0).lines[0];
+        assert!(line.ends_with("(no clear difference)"), "{line}");
+    }
+}

@@ -12,13 +12,13 @@ const MIN_GAP: f64 = 0.05;
 /// The one rule for whether two cases differ: the interval of their difference excludes zero, and
 /// the gap exceeds 5%.
 pub fn are_different(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
-    let (low, high) = difference_range(a, b);
+    let (low, high) = difference_range(figure, a, b);
     (low > 0.0 || high < 0.0) && has_gap(figure, a.value(), b.value())
 }
 
 /// Whether more trials may show that two values differ, although they do not so far.
 pub(super) fn may_differ(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
-    let (low, high) = difference_range(a, b);
+    let (low, high) = difference_range(figure, a, b);
     let may_have_gap = |gap: f64| has_gap(figure, a.value(), (a.value() + gap).max(0.0));
     // The interval of a maximum ends at a bound, which no trial moves.
     !figure.is_maximum()
@@ -28,10 +28,20 @@ pub(super) fn may_differ(figure: Figure, a: &FigureValue, b: &FigureValue) -> bo
 
 /// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
 /// Values that have none for each trial, such as maxima, are compared by their own intervals.
-fn difference_range(a: &FigureValue, b: &FigureValue) -> (f64, f64) {
+fn difference_range(figure: Figure, a: &FigureValue, b: &FigureValue) -> (f64, f64) {
     let paired = difference(&a.sampled(), &b.sampled(), Outcomes::MayDiffer);
-    let (a, b) = (a.range(), b.range());
+    let (a, b) = (plausible_range(figure, a), plausible_range(figure, b));
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
+}
+
+/// A percentile of too few operations has no interval. It is about the slowest of them, so the true one
+/// is rarely much lower, but may be any higher. With a single trial, all values count as they are.
+fn plausible_range(figure: Figure, value: &FigureValue) -> (f64, f64) {
+    let is_percentile = figure.main_measure().stat.quantile().is_some();
+    if is_percentile && value.estimate.interval.is_none() && value.estimate.trials > 1 {
+        return (value.value() / 2.0, f64::INFINITY);
+    }
+    value.range()
 }
 
 /// Whether two values are far enough apart to matter, if both are exact.
