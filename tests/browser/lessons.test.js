@@ -52,7 +52,9 @@ function lessonNumber(lesson) {
 }
 
 function valueText({ value, unit }) {
-  return `${value.toLocaleString("en-US", { maximumFractionDigits: 20 })} ${unit}`.trim();
+  return `${value.toLocaleString("en-US", { maximumFractionDigits: 20 })} ${unit}`
+    .trim()
+    .replace(" %", "%");
 }
 
 function answerText(figure) {

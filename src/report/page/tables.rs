@@ -18,6 +18,9 @@ const PHONE_CHARACTERS: usize = 49;
 /// More columns leave no room for bars on a desk.
 const MAX_COLUMNS: usize = 8;
 
+/// A value of more characters leaves no room for a bar.
+const MAX_WIDTH_BESIDE_BAR: usize = 10;
+
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Intervals {
@@ -120,15 +123,27 @@ fn row(row: &TableRow, table: &Table, intervals: Intervals) -> Markup {
                 bdi { (unbroken(&row.name)) }
             }
             @for (position, (value, column)) in row.cells.iter().zip(&table.columns).enumerate() {
-                @let highest = table.cells(position).filter_map(|it| it.number).fold(0.0, f64::max);
-                (cell(value, column, highest, intervals))
+                (cell(value, column, longest_bar(table, position), intervals))
             }
         }
     }
 }
 
-/// `highest` is the value of the longest bar in the column.
-fn cell(cell: &TableCell, column: &TableColumn, highest: f64, intervals: Intervals) -> Markup {
+/// The highest value of a column; `None` if it has no bars.
+fn longest_bar(table: &Table, column: usize) -> Option<f64> {
+    let has_room = table
+        .cells(column)
+        .all(|it| it.text.width() <= MAX_WIDTH_BESIDE_BAR);
+    let numbers = table.cells(column).filter_map(|it| it.number);
+    has_room.then(|| numbers.fold(0.0, f64::max))
+}
+
+fn cell(
+    cell: &TableCell,
+    column: &TableColumn,
+    longest_bar: Option<f64>,
+    intervals: Intervals,
+) -> Markup {
     let tone = column.tone.unwrap_or_default();
     let class = match cell.mark {
         Some(mark) => Some(class_of_mark(mark)),
@@ -139,7 +154,7 @@ fn cell(cell: &TableCell, column: &TableColumn, highest: f64, intervals: Interva
     let bar = cell
         .number
         .filter(|&it| it > 0.0 && column.tone.is_some() && intervals == Intervals::InTooltips)
-        .map(|number| number / highest);
+        .and_then(|number| Some(number / longest_bar?));
 
     html! {
         td class=[class] title=[tooltip(cell)] {

@@ -156,7 +156,7 @@ impl<'a> DecidedRun<'a> {
 impl RunSummary {
     pub(crate) fn new(run: &DecidedRun, extent: Extent) -> RunSummary {
         let mut sheet = Sheet::new(run, Extent::Usual);
-        let breakdown = sheet.breakdown(run);
+        let breakdown = sheet.breakdown(run, Extent::Usual);
         let tables = match extent {
             Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
             Extent::WithTradeOffs => tables::usual(run, &Sheet::new(run, extent), None),

@@ -127,7 +127,7 @@ impl<'a> Sheet<'a> {
 
     /// The only case by phase if it has faults or peaks, or else by namespace if clients read
     /// several. `self` must be [`Sheet::new`].
-    pub(super) fn breakdown(&self, run: &DecidedRun<'a>) -> Option<Sheet<'a>> {
+    pub(super) fn breakdown(&self, run: &DecidedRun<'a>, extent: Extent) -> Option<Sheet<'a>> {
         if self.axis != Axis::Single {
             return None;
         }
@@ -153,7 +153,7 @@ impl<'a> Sheet<'a> {
             metrics.retain(|(it, _)| {
                 it.period == Period::Usual && (it.has_phases() || it.figure == Figure::RECOVERY)
             });
-            return Some(Sheet::fill(run, Axis::Phases, phases(run), metrics));
+            return Some(Sheet::fill(run, Axis::Phases, phases(run, extent), metrics));
         }
 
         let are_split = self
@@ -433,6 +433,10 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     {
         // A threshold on the worst namespace covers each of them.
         if metrics.iter().all(|(it, _)| *it != figure.into()) {
+            if extent == Extent::Everything {
+                let on_both_sides = by_namespace_or_flow(&cases, figure.into());
+                metrics.extend(on_both_sides.into_iter().map(|it| (it, role)));
+            }
             metrics.extend(
                 split(&cases, figure.into())
                     .into_iter()
@@ -559,13 +563,17 @@ fn namespaces(case: &Case) -> Vec<Subject> {
     subjects.collect()
 }
 
-fn phases(run: &DecidedRun) -> Vec<Subject> {
+fn phases(run: &DecidedRun, extent: Extent) -> Vec<Subject> {
     let mut periods = vec![Period::Before];
     periods.extend(run.incidents.periods(run.candidate(0).case()));
     periods.push(Period::After);
+    periods.extend((extent == Extent::Everything).then_some(Period::WholeRun));
 
     let subjects = periods.into_iter().map(|period| Subject {
-        name: run.incidents.when(&period).unwrap_or_default(),
+        name: run
+            .incidents
+            .when(&period)
+            .unwrap_or_else(|| "whole run".to_owned()),
         period: Some(period),
         ..Subject::default()
     });

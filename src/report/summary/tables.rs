@@ -6,10 +6,10 @@ use itertools::Itertools;
 use edgelag_experiment::{FigureValue, Missing, Solution, Status};
 use edgelag_model::case::{Figure, MetricName, Period, Selection, Stat};
 
-use super::DecidedRun;
 use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
+use super::{DecidedRun, Extent};
 use crate::charts::Tone;
 use crate::text::format::capitalised;
 use crate::text::numbers::{UNCERTAIN, is_uncertain, limit};
@@ -74,7 +74,10 @@ pub(super) fn everything(run: &DecidedRun, sheet: &Sheet) -> Vec<Table> {
     }
 
     let mut tables = vec![layout.by_metric(&sheet.series.iter().collect_vec())];
-    if let Some(phases) = sheet.breakdown(run).filter(|it| it.axis == Axis::Phases) {
+    if let Some(phases) = sheet
+        .breakdown(run, Extent::Everything)
+        .filter(|it| it.axis == Axis::Phases)
+    {
         tables.push(
             Layout {
                 sheet: &phases,

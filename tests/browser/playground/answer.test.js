@@ -26,10 +26,10 @@ async function assertSameAsCommand(page, { options = "", summary, charts }) {
   const folder = new Folder({ "mine.toml": await page.locator("#editor").inputValue() });
   const output = await folder.run(`run mine.toml --out out ${options}`);
 
-  const [printed, table] = output.split("\n\n");
+  const [, printed, table] = output.split("\n\n");
   assert.ok(table, output);
   const shown = await page.locator(`${summary} > :is(h1, p)`).allInnerTexts();
-  assert.deepEqual(words(shown.join(" ")), words(printed));
+  assert.deepEqual(words(`Summary ${shown.join(" ")}`), words(printed));
 
   const drawn = await page
     .locator(`${charts} figure`)

@@ -74,11 +74,14 @@ export function findFaults(screenWidth) {
   function tableValues() {
     const values = [];
     for (const table of all("#table table, #all-figures table")) {
+      // A grid has its metric in the corner.
+      const corner = words(table.querySelector(".headings td"));
       const headings = all(".headings th", table).map(words);
       for (const row of all("tbody tr", table)) {
         for (const [column, cell] of all("td", row).entries()) {
           if (cell.matches(".interval")) continue;
-          const place = `${words(row.querySelector("bdi"))} / ${headings[column]}`.toLowerCase();
+          const name = words(row.querySelector("bdi"));
+          const place = `${corner} ${name} / ${headings[column]}`.toLowerCase();
           values.push({
             place,
             isOfCity: Boolean(row.querySelector(".indented")),
@@ -90,23 +93,23 @@ export function findFaults(screenWidth) {
     return values;
   }
 
-  const QUANTITY = String.raw`<?\d[\d,.]* (?:%|ms|s|min|h)(?![a-z])`;
+  const QUANTITY = String.raw`<?\d[\d,.]*(?:%| ms| s| min| h)(?![a-z])`;
 
   /** How sentences and charts name a figure with its value, by the end of its label in tables. */
   const PHRASES = {
     "stale reads": [`(${QUANTITY}) of reads are stale`, `stale reads (${QUANTITY})`],
     "max staleness": [`for up to (${QUANTITY})`, `max staleness (${QUANTITY})`],
-    "failed reads": [`(${QUANTITY}) of reads fail`, `failed reads (${QUANTITY})`],
-    "failed writes": [`(${QUANTITY}) of writes fail`, `failed writes (${QUANTITY})`],
-    "cache hits": [`cache hits (${QUANTITY})`],
-    p50: [`p50:? (${QUANTITY})`, `take at most (${QUANTITY})`],
-    p99: [`p99:? (${QUANTITY})`, `1 in 100 takes (${QUANTITY})`],
+    "read errors": [`[Rr]ead errors:? (${QUANTITY})`],
+    "write errors": [`[Ww]rite errors:? (${QUANTITY})`],
+    "hit ratio": [`[Hh]it ratio:? (${QUANTITY})`],
+    p50: [`p50:? (${QUANTITY})`],
+    p99: [`p99:? (${QUANTITY})`],
   };
 
   /** The two tables agree, and a figure in a sentence or a chart has a value that they have. */
   function checkValues() {
     const values = tableValues();
-    const bare = (text) => text.match(/<?\d[\d,.]*( [%a-z]+)?/)?.[0] ?? text;
+    const bare = (text) => text.match(/<?\d[\d,.]*(%| [a-z]+)?/)?.[0] ?? text;
 
     const seen = new Map();
     for (const { place, text } of values.filter((value) => !value.isOfCity)) {

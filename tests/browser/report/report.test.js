@@ -82,7 +82,7 @@ test("the faults in a broken report are found", async (t) => {
   await run(folder, "small.toml");
 
   const label = '<text x="4300" y="200" font-size="50">far too small</text>';
-  const damage = `<p class="lead">99.9 % of reads are stale</p>
+  const damage = `<p class="lead">99.9% of reads are stale</p>
     <svg width="2000" height="900"></svg>
     <svg class="chart" viewBox="0 0 4400 400">${label}${label}</svg>`;
   folder.write(REPORT, folder.read(REPORT).replace("</header>", `${damage}</header>`));
