@@ -34,12 +34,14 @@ fn difference_range(figure: Figure, a: &FigureValue, b: &FigureValue) -> (f64, f
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
 }
 
-/// A percentile of too few operations has no interval. It is about the slowest of them, so the true one
-/// is rarely much lower, but may be any higher. With a single trial, all values count as they are.
+/// A percentile of too few operations has no interval. It is about the slowest of them, and only
+/// shows differences by a multiple. With a single trial, all values count as they are.
 fn plausible_range(figure: Figure, value: &FigureValue) -> (f64, f64) {
+    const FACTOR: f64 = 2.0;
+
     let is_percentile = figure.main_measure().stat.quantile().is_some();
     if is_percentile && value.estimate.interval.is_none() && value.estimate.trials > 1 {
-        return (value.value() / 2.0, f64::INFINITY);
+        return (value.value() / FACTOR, value.value() * FACTOR);
     }
     value.range()
 }
