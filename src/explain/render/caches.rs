@@ -6,16 +6,14 @@ use edgelag_sim::{StepKind, Tier};
 use super::read_context::{ReadContext, format_duration, format_time};
 use crate::analysis::{CacheEntry, ReadHistory};
 
-/// The entries from the upper tier down to the local cache, then purges and evictions.
-pub(super) fn cache_sentences(context: &ReadContext) -> Vec<String> {
+/// The entries from the upper tier down to the local cache, each with the time when it was stored.
+pub(super) fn entry_sentences(context: &ReadContext) -> Vec<(Time, String)> {
     let mut sentences = Vec::new();
     let mut behind = None;
     for (tier, entry) in context.facts.value_path.entries() {
-        sentences.push(entry_sentence(context, tier, &entry, behind));
+        sentences.push((entry.since, entry_sentence(context, tier, &entry, behind)));
         behind = Some(tier);
     }
-    sentences.extend(purge_sentences(context));
-    sentences.extend(eviction_sentence(context));
     sentences
 }
 
@@ -67,7 +65,7 @@ fn entry_sentence(
 }
 
 /// When the purges of the missed write reached the caches, if they did.
-fn purge_sentences(context: &ReadContext) -> Vec<String> {
+pub(super) fn purge_sentences(context: &ReadContext) -> Vec<String> {
     let ReadHistory { missed, read, .. } = context.facts;
 
     let mut sentences = Vec::new();
@@ -91,7 +89,7 @@ fn purge_sentences(context: &ReadContext) -> Vec<String> {
 
 /// The sentence about the first cache of the read; `None` unless an eviction caused the
 /// miss.
-fn eviction_sentence(context: &ReadContext) -> Option<String> {
+pub(super) fn eviction_sentence(context: &ReadContext) -> Option<String> {
     let ReadHistory { steps, served, .. } = context.facts;
     let first = context.namespace().first_tier();
     let own_sub = steps.iter().find_map(|step| match step.what {

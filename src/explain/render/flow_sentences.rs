@@ -284,7 +284,7 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
         format_duration(step.operation.begun.since(write.committed))
     )];
     let read = ReadContext::of(context.case, stale);
-    sentences.extend(way_of_the_old_value(&read));
+    sentences.extend(way_of_the_old_value(&read, Vec::new()));
     sentences.extend(cache_answer_sentence(&read));
     sentences
 }

@@ -14,6 +14,7 @@ use crate::analysis::{ReadHistory, ReadRule, ReplicaAnswer, Reply, holdings};
 /// The most replicas or paths that are named individually.
 const MAX_NAMED: usize = 5;
 
+/// What became of the missed write at the replicas.
 pub(super) fn replica_sentences(context: &ReadContext) -> Vec<String> {
     let mut sentences = Vec::from_iter(wrong_clock(context));
     for replica in context.namespace().placement.replicas() {
@@ -23,7 +24,12 @@ pub(super) fn replica_sentences(context: &ReadContext) -> Vec<String> {
     sentences.extend(receipts(context));
     sentences.extend(promotion_sentences(context));
     sentences.extend(setback_sentences(context));
-    sentences.extend(read_rule(context));
+    sentences
+}
+
+/// How the old value was read from the replicas.
+pub(super) fn response_sentences(context: &ReadContext) -> Vec<String> {
+    let mut sentences = Vec::from_iter(read_rule(context));
 
     let path = &context.facts.value_path;
     if let Some(last) = path.answers.last() {

@@ -7,12 +7,12 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::oracle::AnswerSource;
 use edgelag_sim::{HypotheticalRead, Payload, RecordState, StepKind, Tier};
 
-use super::caches::cache_sentences;
+use super::caches::{entry_sentences, eviction_sentence, purge_sentences};
 use super::detour::{cache_location, detours};
 use super::read_context::{
     ReadContext, format_duration, format_time, format_version_count, join_with_and,
 };
-use super::replicas::replica_sentences;
+use super::replicas::{replica_sentences, response_sentences};
 use crate::analysis::{CacheEntry, MissedWrite, ReadHistory};
 
 /// The most locations that are named for each result of the probes.
@@ -20,8 +20,8 @@ const MAX_NAMED: usize = 12;
 
 /// The sentences below the heading.
 pub(super) fn sentences(context: &ReadContext, elsewhere: &[HypotheticalRead]) -> Vec<String> {
-    let mut sentences = vec![write_sentence(context), commit_sentence(context)];
-    sentences.extend(way_of_the_old_value(context));
+    let of_write = vec![write_sentence(context), commit_sentence(context)];
+    let mut sentences = way_of_the_old_value(context, of_write);
 
     sentences.push(read_sentence(context));
     sentences.push(result_sentence(context));
@@ -31,9 +31,22 @@ pub(super) fn sentences(context: &ReadContext, elsewhere: &[HypotheticalRead]) -
 }
 
 /// How the old value came from the replicas through the caches to the read.
-pub(super) fn way_of_the_old_value(context: &ReadContext) -> Vec<String> {
-    let mut sentences = replica_sentences(context);
-    sentences.extend(cache_sentences(context));
+/// The sentences `of_write`, about the missed write, stand where it began.
+pub(super) fn way_of_the_old_value(context: &ReadContext, of_write: Vec<String>) -> Vec<String> {
+    let ReadHistory {
+        missed, snapshot, ..
+    } = context.facts;
+    let of_write = of_write.into_iter().chain(replica_sentences(context));
+    let responses = response_sentences(context).into_iter();
+
+    let mut events = of_write.map(|it| (missed.record.begun, it)).collect_vec();
+    events.extend(responses.map(|it| (snapshot.read_at, it)));
+    events.extend(entry_sentences(context));
+    events.sort_by_key(|&(time, _)| time);
+
+    let mut sentences = events.into_iter().map(|(_, it)| it).collect_vec();
+    sentences.extend(purge_sentences(context));
+    sentences.extend(eviction_sentence(context));
     sentences.extend(detours(context));
     sentences
 }

@@ -150,7 +150,12 @@ fn a_read_can_be_selected_by_its_properties() {
 #[test]
 fn only_the_acknowledgements_that_a_write_needs_are_named() {
     let read = &explained_reads(&Folder::with_small(), "--each-cause")[0];
-    let committed = read["sentences"][1].as_str().unwrap();
+    let mut sentences = read["sentences"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(serde_json::Value::as_str);
+    let committed = sentences.find(|it| it.starts_with("It committed")).unwrap();
     let (_, rest) = committed.split_once("the acknowledgements from ").unwrap();
     let places = rest.split(';').next().unwrap();
 

@@ -122,16 +122,16 @@ fn the_explanation_matches_the_calculation_by_hand() {
             "The only stale read: SIN at {stale}, key 0: version 0 instead of version 1, 1 \
              version behind, overdue by {overdue} (valid entry of the edge cache)"
         ),
-        format!("A client wrote version 1 of key 0 in IAD at {written}."),
-        format!(
-            "It committed at {written}, when the coordinator in IAD had stored it; the client \
-             received the answer at {written}."
-        ),
         format!(
             "Version 0 was read from the replica in IAD at {fetched}, {too_early} before the \
              write committed."
         ),
         format!("The edge cache in SIN stored version 0 at {stored}, valid until {expired}."),
+        format!("A client wrote version 1 of key 0 in IAD at {written}."),
+        format!(
+            "It committed at {written}, when the coordinator in IAD had stored it; the client \
+             received the answer at {written}."
+        ),
         format!(
             "The read in SIN began at {stale} and was answered by the edge cache; the answer \
              arrived at {stale}."

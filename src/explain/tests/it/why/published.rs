@@ -144,11 +144,16 @@ impl Story<'_> {
         assert_eq!(Some(number(behind)), read.behind);
     }
 
-    /// Checks the first two sentences, about the first write that the read missed. Returns the
+    /// Checks the two sentences about the first write that the read missed. Returns the
     /// version of that write.
     fn check_missed_write(&self, read: &Row) -> u64 {
-        let wrote = &self.sentences[0];
-        let committed = &self.sentences[1];
+        let position = self
+            .sentences
+            .iter()
+            .position(|it| it.contains(" wrote version "))
+            .unwrap();
+        let wrote = &self.sentences[position];
+        let committed = &self.sentences[position + 1];
         let missed = self.recorded_version(between(wrote, "version ", " of key"));
 
         let write = self

@@ -605,7 +605,10 @@ fn assert_story_holds(why: &Why, explained: &Explanation, counts: &mut Counts) {
 
     let sentences = why.story(explained).sentences;
     let story = sentences.join("\n");
-    let missed = parse("{} wrote version {version} of key {}", &sentences[0]).unwrap();
+    let missed = sentences
+        .iter()
+        .find_map(|it| parse("{} wrote version {version} of key {}", it))
+        .unwrap();
     let witness = Witness {
         case,
         explained,
