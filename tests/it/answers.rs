@@ -599,3 +599,20 @@ fn a_percentile_of_a_few_operations_is_no_difference() {
         assert!(line.ends_with("(no clear difference)"), "{line}");
     }
 }
+
+/// By hand: 24 writes a day are each hidden for half a TTL, so 0.03% of reads are stale. Purges that
+/// take no time leave none.
+#[test]
+#[ignore = "slow"]
+fn a_cure_beats_a_rare_share_that_every_trial_shows() {
+    let scenario = indoc! {"
+        trials = 20
+        minimize = 'stale_rate'
+        network.rtt.constant = '0s'
+        namespace.kv = { keys = 1, replicas = ['IAD'], cache.edge.ttl = '2s' }
+        client.users = { at = 'FRA', reads = '10/s', writes = '24/day' }
+        variant = { plain = {}, purged = { 'cache.edge.purge.by' = 'key' } }"};
+
+    let line = &summary_of(scenario, "", 0).lines[0];
+    assert_eq!(line, "Lowest stale reads: purged (none seen)");
+}

@@ -29,7 +29,20 @@ pub(super) fn may_differ(figure: Figure, a: &FigureValue, b: &FigureValue) -> bo
 /// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
 /// Values that have none for each trial, such as maxima, are compared by their own intervals.
 fn difference_range(figure: Figure, a: &FigureValue, b: &FigureValue) -> (f64, f64) {
-    let paired = difference(&a.sampled(), &b.sampled(), Outcomes::MayDiffer);
+    /// With fewer, the trials can agree on a rare event by chance.
+    const MANY_TRIALS: u32 = 10;
+
+    // The bound on unseen events is far above any rare share, so it would make a cure tie with a case
+    // that has stale reads in every trial.
+    let mut sampled = [a.sampled(), b.sampled()];
+    let has_many_trials = a.estimate.trials.min(b.estimate.trials) >= MANY_TRIALS;
+    if has_many_trials && a.value() != b.value() {
+        for value in &mut sampled {
+            value.variation.independent_chances = None;
+        }
+    }
+
+    let paired = difference(&sampled[0], &sampled[1], Outcomes::MayDiffer);
     let (a, b) = (plausible_range(figure, a), plausible_range(figure, b));
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
 }

@@ -218,7 +218,7 @@ impl Names {
         })
     }
 
-    /// The name of some cases, which are in ascending order: the setting that only they have, their
+    /// The name of some cases: the setting that only they have, their
     /// range, or their own names.
     pub(super) fn group(&self, cases: &[usize]) -> String {
         self.join(cases, "and")
@@ -238,7 +238,7 @@ impl Names {
             let all = self.cases.iter().map(|it| &it.settings[position].value);
             if all
                 .positions(|it| *it == setting.value)
-                .eq(cases.iter().copied())
+                .eq(cases.iter().copied().sorted())
             {
                 return setting.text();
             }

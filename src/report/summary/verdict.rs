@@ -130,12 +130,18 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         _ => " known to pass",
     };
 
-    let chosen = decision.chosen.iter();
-    let values = chosen.filter_map(|&case| run.candidate(case).assessment.objective_value());
+    // Of many that tie, only the first is named.
+    let cost = |case: &usize| decision.cost(*case).unwrap_or(f64::INFINITY);
+    let mut chosen = decision.chosen.clone();
+    chosen.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
+
+    let values = chosen
+        .iter()
+        .filter_map(|&case| run.candidate(case).assessment.objective_value());
     let mut lines = vec![format!(
         "{superlative} {}{condition}: {} ({})",
         run.title(selection, None),
-        run.names.alternatives(&decision.chosen),
+        run.names.alternatives(&chosen),
         run.values_text(selection.figure, values)
     )];
     lines.extend(unranked(run, objective));
