@@ -311,6 +311,11 @@ impl Consensus {
         placement.leader.unwrap_or(self.roles.initial_leader)
     }
 
+    /// The replicas to which the current leader sends its log.
+    fn followers(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
+        placement.replicas_except(self.leader(placement))
+    }
+
     /// The voters except the current leader.
     fn other_voters(&self, placement: &Placement) -> ReplicaSet {
         let mut voters = self.roles.voters;
@@ -353,21 +358,14 @@ impl Consensus {
             context.apply(leader, write);
         }
 
-        // Only voters acknowledge. A learner needs the write before its commit only if it has
-        // something to do with it.
-        for follower in context.placement.replicas_except(leader) {
-            if self.roles.voters.contains(follower)
-                || self.spec.uncommitted_reads
-                || self.lags.delays_replay(follower)
-            {
-                context.effects.push(Effect::Send {
-                    from: Participant::Coordinator,
-                    to: Participant::Replica(follower),
-                    message: Message::Store,
-                    extra_delay: Span::ZERO,
-                    delivery: Delivery::InOrder,
-                });
-            }
+        for follower in self.followers(context.placement) {
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(follower),
+                message: Message::Store,
+                extra_delay: Span::ZERO,
+                delivery: Delivery::InOrder,
+            });
         }
 
         // The leader's own log counts towards the majority.
@@ -398,7 +396,7 @@ impl Consensus {
         }
         context.write_locally(leader, write);
 
-        for follower in context.placement.replicas_except(leader) {
+        for follower in self.followers(context.placement) {
             context.effects.push(Effect::Send {
                 from: Participant::Coordinator,
                 to: Participant::Replica(follower),
@@ -409,18 +407,46 @@ impl Consensus {
         }
     }
 
-    /// Lets a follower put a write into its log, and vote for it.
-    fn receive_write(&self, follower: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
-        if self.spec.uncommitted_reads {
+    /// Lets a follower that has put a write into its log vote for it.
+    ///
+    /// It serves the write once it has both stored it and learned of its commit. With a slow disk,
+    /// the commit notice comes first. `responded` has the followers where one of the two has happened.
+    fn receive_write(
+        &self,
+        follower: ReplicaIx,
+        write: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if self.spec.uncommitted_reads || write.responded.contains(follower) {
             self.replay(follower, write, context);
         } else if self.lags.delays_replay(follower) {
             let replica = follower;
             context.effects.push(Effect::BeginReplay { replica });
         }
+        write.responded.insert(follower);
 
         if self.roles.voters.contains(follower) {
             let stored = Message::Stored { by: follower };
             respond(follower, stored, Delivery::InOrder, context);
+        }
+    }
+
+    fn receive_commit_notice(
+        &self,
+        follower: ReplicaIx,
+        write: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if write.responded.contains(follower) {
+            self.replay(follower, write, context);
+            return;
+        }
+        write.responded.insert(follower);
+
+        // If a fault has swallowed the write, the notice brings it along, but it must still be stored.
+        if !write.needs_no_store.contains(follower) && !context.holds(follower, write) {
+            let itself = Participant::Replica(follower);
+            context.send(itself, itself, Message::Store);
         }
     }
 
@@ -471,7 +497,7 @@ impl Consensus {
     ) {
         match message {
             Message::Store => self.receive_write(replica, exchange, context),
-            Message::Apply => self.replay(replica, exchange, context),
+            Message::Apply => self.receive_commit_notice(replica, exchange, context),
             Message::Timer(Timer::Replayed) => context.apply(replica, exchange),
             Message::ConfirmLeader => {
                 let delivery = self.spec.reads.confirmation_delivery();

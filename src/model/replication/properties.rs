@@ -334,6 +334,12 @@ impl Policy {
             .is_some_and(ContactsSpec::forgets_deletes)
     }
 
+    /// Whether replicas compare their data periodically, as in gossip.
+    #[inline]
+    pub fn has_anti_entropy(&self) -> bool {
+        self.anti_entropy().is_some()
+    }
+
     fn anti_entropy(&self) -> Option<&ContactsSpec> {
         match &self.traits.recovery {
             Recovery::CatchUp => None,

@@ -45,6 +45,7 @@ impl Replicas {
             received: KeyRows::default(),
             held: Vec::new(),
             rule: JoinRule::Newest,
+            last_coordinated: FxHashMap::default(),
             log: None,
             expirations: Expirations::default(),
         })
@@ -215,10 +216,7 @@ impl Replicas {
     }
 
     /// Creates the version of a new write, by merging the write into the value of its coordinating
-    /// replica. That replica stores the returned version at once; the policy spreads it to the
-    /// other replicas.
-    ///
-    /// Unlike [`Replicas::store`], this does not update the log: no policy that merges has one.
+    /// replica. No replica has it until the policy [stores](Replicas::store) it.
     ///
     /// # Panics
     /// Replicas do not merge.
@@ -229,14 +227,16 @@ impl Replicas {
         write: MergingWrite,
     ) -> Version {
         let live = self.live_mut();
-        let slot = live.slot(replica, key);
+        let held = live.held(replica, key);
         let JoinRule::Merge(states) = &mut live.rule else {
             panic!("`merge_new_write` needs replicas that were created `with_merging`")
         };
 
-        let merged = states.write(live.held[slot], replica, write);
-        live.held[slot] = merged;
-        merged
+        // The replica may still be storing its earlier writes, which this one must include.
+        let last = live.last_coordinated.entry((replica, key)).or_insert(held);
+        let known = states.join(key, held, *last);
+        *last = states.write(known, replica, write);
+        *last
     }
 
     /// Records that the store accepts a change from a change stream. From now on, this version
@@ -270,7 +270,7 @@ impl Replicas {
     /// Whether a replica that holds `held` stays unchanged when it receives `version` of the same
     /// key. This differs from [`Replicas::covers`] only if the last accepted version wins, because
     /// an old version can then overwrite a newer one.
-    pub(super) fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
+    pub fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &live.rule
         {
@@ -395,6 +395,8 @@ pub struct CurrentVersions {
     /// because an operation usually touches several of them.
     held: Vec<Version>,
     rule: JoinRule,
+    /// If replicas merge: the last write that each has coordinated for each key.
+    last_coordinated: FxHashMap<(ReplicaIx, KeyId), Version>,
     /// Present only if anything refers to positions.
     log: Option<Box<Log>>,
     expirations: Expirations,

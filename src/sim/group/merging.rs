@@ -1,5 +1,5 @@
-//! Writes to replicas that merge. The coordinating replica immediately merges a write into its own
-//! state, and sends the whole state to the others.
+//! Writes to replicas that merge. The coordinating replica merges a write into its own state, and
+//! sends the whole state to all replicas.
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::conflicts::ConflictsSpec;

@@ -22,7 +22,7 @@ pub(crate) mod version_waiters;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use edgelag_base::{
     InitialVersions, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
@@ -45,7 +45,7 @@ use crate::group::lags::Lags;
 use crate::group::log_waiters::LogWaiters;
 use crate::group::membership::Membership;
 use crate::group::terms::Terms;
-use crate::group::unapplied_writes::UnappliedWrites;
+use crate::group::unapplied_writes::{ReceivedWrite, UnappliedWrites};
 use crate::group::version_waiters::VersionWaiters;
 use crate::oracle::CommitHistory;
 use crate::trial::Trial;
@@ -76,6 +76,8 @@ pub(crate) struct ReplicaGroup<'a> {
     absent: AbsentMessages,
     lags: Lags,
     pub(crate) unapplied: UnappliedWrites,
+    /// The writes that wait for a server or occupy one, if a replica may be offered them again.
+    pub(crate) being_stored: FxHashSet<ReceivedWrite>,
     /// The clocks that order writes; `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
     /// The state of the request quota, if any.
@@ -123,6 +125,7 @@ impl<'a> ReplicaGroup<'a> {
             absent: AbsentMessages::default(),
             lags: Lags::default(),
             unapplied: UnappliedWrites::default(),
+            being_stored: FxHashSet::default(),
             clocks: clocks(trial, spec),
             quota: spec.quota.map(Quota::new),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
@@ -188,6 +191,12 @@ impl<'a> ReplicaGroup<'a> {
     #[inline]
     pub(crate) fn may_store(&self, replica: ReplicaIx, key: KeyId) -> bool {
         self.spec.policy.may_store(replica, key, &self.placement)
+    }
+
+    /// Whether a replica has no use for another copy of a write.
+    pub(crate) fn has_or_is_storing(&self, write: ReceivedWrite) -> bool {
+        let held = self.replicas.latest_version(write.replica, write.key);
+        self.replicas.ignores(write.key, held, write.version) || self.being_stored.contains(&write)
     }
 
     /// The newest version that the replica which orders the writes of a coordinator has stored or

@@ -27,7 +27,7 @@ impl ReplicaHandler<'_, '_> {
         self.queue_for_replay(write, Some(hold));
     }
 
-    fn write_at(&self, id: ExchangeId, replica: ReplicaIx) -> ReceivedWrite {
+    pub(super) fn write_at(&self, id: ExchangeId, replica: ReplicaIx) -> ReceivedWrite {
         let exchange = &self.exchanges[id].exchange;
         ReceivedWrite {
             replica,

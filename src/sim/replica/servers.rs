@@ -12,6 +12,7 @@ use super::ReplicaHandler;
 use crate::event::Event;
 use crate::faults::Transmission;
 use crate::faults::connections::patience;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::{ExchangeId, Hold};
 use crate::message::Endpoints;
 use crate::priority;
@@ -77,16 +78,50 @@ impl ReplicaHandler<'_, '_> {
             && let Participant::Replica(replica) = node
             && let Some(task) = self.task_of_replica(id, replica, message)
         {
-            let at = self.group.placement.at[replica];
-            match self.submit(id, at, task, |hold| {
-                ReplicaJob::Deliver(hold, node, message)
-            }) {
-                Submission::Accepted => {}
-                Submission::Immediate => self.deliver(id, node, message),
-                Submission::Rejected => self.refuse_at_replica(id, replica, message),
-            }
+            self.submit_message(id, replica, message, task);
         } else {
             self.deliver(id, node, message);
+        }
+    }
+
+    fn submit_message(&mut self, id: ExchangeId, replica: ReplicaIx, message: Message, task: Task) {
+        let node = Participant::Replica(replica);
+        let write = self.repeatable_write(id, node, message);
+        if message == Message::Spread && write.is_some_and(|it| self.group.has_or_is_storing(it)) {
+            return;
+        }
+
+        let at = self.group.placement.at[replica];
+        match self.submit(id, at, task, |hold| {
+            ReplicaJob::Deliver(hold, node, message)
+        }) {
+            Submission::Accepted => self.group.being_stored.extend(write),
+            Submission::Immediate => self.deliver(id, node, message),
+            Submission::Rejected => self.refuse_at_replica(id, replica, message),
+        }
+    }
+
+    /// The write in a message, if gossip or a catch-up may offer it to the receiver a second time.
+    #[inline]
+    fn repeatable_write(
+        &self,
+        id: ExchangeId,
+        node: Participant,
+        message: Message,
+    ) -> Option<ReceivedWrite> {
+        let Participant::Replica(replica) = node else {
+            return None;
+        };
+
+        let is_write = matches!(message, Message::Store | Message::Relay | Message::Spread)
+            && self.exchanges[id].exchange.kind == ExchangeKind::Write;
+        let may_repeat = self.group.spec.has_faults || self.group.spec.policy.has_anti_entropy();
+        (is_write && may_repeat).then(|| self.write_at(id, replica))
+    }
+
+    fn leave_server(&mut self, id: ExchangeId, node: Participant, message: Message) {
+        if let Some(write) = self.repeatable_write(id, node, message) {
+            self.group.being_stored.remove(&write);
         }
     }
 
@@ -98,10 +133,19 @@ impl ReplicaHandler<'_, '_> {
         message: Message,
     ) -> Option<Task> {
         let work = match message {
-            Message::Store | Message::Relay => ServiceKind::ReplicaWrite,
+            Message::Store | Message::Relay | Message::Spread | Message::Revive(_) => {
+                ServiceKind::ReplicaWrite
+            }
             Message::Read | Message::ReadIndex => ServiceKind::ReplicaRead,
-            // All other messages need no server, for example periodic contacts between replicas.
-            _ => return None,
+            Message::Stored { .. }
+            | Message::Apply
+            | Message::ReadIndexReply(_)
+            | Message::ConfirmLeader
+            | Message::LeaderConfirmed
+            | Message::Pull { .. }
+            | Message::CaughtUp
+            | Message::Timer(_)
+            | Message::ReadReply { .. } => return None,
         };
 
         let running = &self.exchanges[id];
@@ -130,7 +174,7 @@ impl ReplicaHandler<'_, '_> {
         let spec = self.group.spec;
         let kind = running.exchange.kind;
 
-        if kind == ExchangeKind::Write && spec.policy.resends_writes() {
+        if message == Message::Store && spec.policy.resends_writes() {
             // Waiting as long as the exchange has lasted doubles the timeout each time.
             let now = self.context.now();
             let Exchange {
@@ -237,6 +281,7 @@ impl ReplicaHandler<'_, '_> {
         match job {
             ReplicaJob::Coordinate(hold) => self.resume(hold, Self::coordinate),
             ReplicaJob::Deliver(hold, at, message) => {
+                self.leave_server(hold.id(), at, message);
                 self.deliver(hold.id(), at, message);
                 self.release(hold);
             }
@@ -248,6 +293,7 @@ impl ReplicaHandler<'_, '_> {
         match job {
             ReplicaJob::Coordinate(hold) => self.release(hold),
             ReplicaJob::Deliver(hold, at, message) => {
+                self.leave_server(hold.id(), at, message);
                 self.exchanges[hold.id()]
                     .exchange
                     .note_delivered(at, message);

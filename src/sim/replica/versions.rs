@@ -4,7 +4,7 @@ use edgelag_base::{Failure, Span, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::quota::QuotaRequest;
-use edgelag_model::replication::{Applied, Exchange, ExchangeKind};
+use edgelag_model::replication::{Exchange, ExchangeKind};
 
 use super::ReplicaHandler;
 use super::running::RunningExchange;
@@ -110,8 +110,7 @@ impl ReplicaHandler<'_, '_> {
             _ => None,
         };
 
-        let merges = self.group.replicas.merges();
-        let version = if merges {
+        let version = if self.group.replicas.merges() {
             self.group.write_merged(key, coordinator, value)
         } else {
             // A client that has given up cannot rely on any order.
@@ -144,16 +143,6 @@ impl ReplicaHandler<'_, '_> {
                 at: coordinator,
                 version,
             });
-
-        // The replica at the coordinator already stores the merged result.
-        if merges {
-            self.applied(Applied {
-                key,
-                replica: self.group.replica_at(coordinator),
-                held: version,
-                at: now,
-            });
-        }
     }
 }
 
