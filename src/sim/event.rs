@@ -184,8 +184,12 @@ pub(crate) enum MembershipChange {
     /// A replica's request for missed writes reaches the leader, or another replica if there is no
     /// leader.
     RequestsMissed(ReplicaIx),
+    /// The lag of further writes that a replica has missed is over.
+    BatchDue(ReplicaIx),
     /// A replica receives its missed writes.
-    CaughtUp(ReplicaIx),
+    ReceivesMissed(ReplicaIx),
+    /// The servers of a replica have stored its missed writes.
+    StoredMissed(ReplicaIx),
     /// A replica receives the votes of a majority in the election with this number.
     Elected { candidate: ReplicaIx, election: u16 },
     /// A replica that lost its disk searches for a source to copy. `loss` counts its lost disks.

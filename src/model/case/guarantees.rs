@@ -10,6 +10,7 @@ use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
 use crate::network::Leg;
+use crate::replication::CatchUp;
 use crate::retransmission::{RETRANSMISSION_TIMEOUT, resumes_after};
 use crate::station::{ServerRole, ServiceKind};
 
@@ -148,7 +149,7 @@ impl Case {
             return Span::MAX;
         }
 
-        let mut time = self.time_in_faults(index);
+        let mut time = self.time_in_faults(index, tail);
         time += self.longest_service(namespace, ServerRole::Replicas, tail);
         if !self.reads_latest(namespace) {
             // Relays form a tree, and the write may first have to reach a leader.
@@ -161,10 +162,16 @@ impl Case {
     }
 
     /// The time by which faults can hold up a write or a fetch.
-    fn time_in_faults(&self, index: NamespaceIx) -> Span {
+    fn time_in_faults(&self, index: NamespaceIx, tail: Tail) -> Span {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
-        let recovers = self.reads_latest(namespace) || policy.resends_missed();
+        // A catch-up waits for idle servers, which can take any time.
+        let has_spare_servers = namespace.placement.at.iter().all(|&at| {
+            let station = namespace.station(ServerRole::Replicas, ServiceKind::ReplicaWrite, at);
+            station.is_none_or(|station| self.stations[station].servers.is_none())
+        });
+        let recovers =
+            self.reads_latest(namespace) || (policy.resends_missed() && has_spare_servers);
 
         let mut time = Span::ZERO;
         for (_, fault) in self.faults_affecting(index) {
@@ -192,6 +199,11 @@ impl Case {
                 .transfer_time((2.0 * missed) as u64 + 100);
             time += length + fault.detection_time + catch_up;
             time += namespace.timeout.unwrap_or_default();
+            if !self.reads_latest(namespace) {
+                time +=
+                    CatchUp::batch_interval(policy.rare_lag(tail.draws) + policy.commit_notice());
+                time += self.longest_service(namespace, ServerRole::Replicas, tail);
+            }
         }
         time
     }

@@ -5,9 +5,9 @@ use serde::Deserialize;
 
 use edgelag_base::{Rate, Span};
 
-/// How a replica catches up after an outage, if the policy resends missed writes. The missed writes
-/// become visible all at once, when their transfer ends. If the policy has a leader, the replica
-/// applies newer writes only after the transfer.
+/// How a replica catches up after an outage, if the policy resends missed writes. Its servers store
+/// them whenever no request is waiting, and they become visible all at once. If the policy has a
+/// leader, the replica applies newer writes only after that.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatchUp {
@@ -37,6 +37,12 @@ impl CatchUp {
         }
 
         None
+    }
+
+    /// Missed writes whose `lag` is not over yet follow later, in batches at this interval. One by
+    /// one, they would be at most 5% earlier, and far slower to simulate.
+    pub fn batch_interval(lag: Span) -> Span {
+        Span::from_nanos(lag.as_nanos() / 20)
     }
 
     /// The time that a replica needs to receive this number of missed writes, without the round

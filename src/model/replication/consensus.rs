@@ -587,7 +587,7 @@ impl Protocol for Consensus {
                 election: Some(self.election()),
                 fence_after: None,
                 wipes_backups: false,
-                commit_notice: self.spec.commit_notice,
+                commit_notice: (!self.spec.uncommitted_reads).then_some(self.spec.commit_notice),
             }),
             propagation: Propagation::Followers(Propagator::in_log_order(self.lags.clone())),
             recovery: Recovery::CatchUp,

@@ -97,6 +97,11 @@ impl Propagator {
         matches!(self.fan_out, FanOut::PerKey | FanOut::Log)
     }
 
+    /// Whether writes wait for a poll or any lag.
+    pub(super) fn delays(&self) -> bool {
+        self.poll_timer().is_some() || !self.lags.distributions().is_empty()
+    }
+
     pub(super) const fn poll_timer(&self) -> Option<PollTimer> {
         match self.fan_out {
             FanOut::Pull(every) => Some(PollTimer { every }),
@@ -158,14 +163,23 @@ impl Propagator {
         }
     }
 
-    /// Forwards a write that `replica` has received to its children in the tree below `root`. Only
-    /// [`FanOut::Tree`] gives a follower children.
-    pub(super) fn forward(&self, root: ReplicaIx, replica: ReplicaIx, context: &mut PolicyContext) {
-        let FanOut::Tree(width) = self.fan_out else {
-            return;
+    /// The children of a follower in the tree below `root`; none without [`FanOut::Tree`].
+    pub(super) fn children(
+        &self,
+        root: ReplicaIx,
+        follower: ReplicaIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> {
+        let in_tree = match self.fan_out {
+            FanOut::Tree(width) => Some(children(root, follower, width, placement)),
+            FanOut::PerKey | FanOut::Log | FanOut::Pull(_) => None,
         };
+        in_tree.into_iter().flatten()
+    }
 
-        for child in children(root, replica, width, context.placement) {
+    /// Forwards a write that `replica` has received to its children in the tree below `root`.
+    pub(super) fn forward(&self, root: ReplicaIx, replica: ReplicaIx, context: &mut PolicyContext) {
+        for child in self.children(root, replica, context.placement) {
             context.effects.push(Effect::Send {
                 from: Participant::Replica(replica),
                 to: Participant::Replica(child),

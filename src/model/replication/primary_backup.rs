@@ -459,7 +459,7 @@ impl Protocol for PrimaryBackup {
                 election: promotion,
                 fence_after: self.fence_after,
                 wipes_backups: self.wipes_backups,
-                commit_notice: Span::ZERO,
+                commit_notice: None,
             }),
             propagation: Propagation::Followers(self.propagator.clone()),
             recovery: Recovery::CatchUp,

@@ -8,6 +8,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
 
 use super::bounds::Bounds;
 use super::contacts::ContactsSpec;
+use super::effect::Message;
 use super::fan_out::{PollTimer, Propagator};
 use super::gossip;
 use super::homes::Homes;
@@ -143,7 +144,17 @@ impl Policy {
     #[inline]
     pub fn commit_notice(&self) -> Span {
         self.leadership()
-            .map_or(Span::ZERO, |leader| leader.commit_notice)
+            .and_then(|leader| leader.commit_notice)
+            .unwrap_or_default()
+    }
+
+    /// The last message that a replica needs before it can serve a write.
+    #[inline]
+    pub fn final_message(&self) -> Message {
+        match self.leadership().and_then(|leader| leader.commit_notice) {
+            Some(_) => Message::Apply,
+            None => Message::Store,
+        }
     }
 }
 
@@ -185,6 +196,31 @@ impl Policy {
     #[inline]
     pub fn relays(&self) -> bool {
         self.propagator().is_some_and(Propagator::relays)
+    }
+
+    /// The followers to which `relay` forwards the writes of `source`.
+    pub fn downstream_of(
+        &self,
+        relay: ReplicaIx,
+        source: ReplicaIx,
+        placement: &Placement,
+    ) -> Vec<ReplicaIx> {
+        self.propagator()
+            .into_iter()
+            .flat_map(|it| it.children(source, relay, placement))
+            .collect()
+    }
+
+    /// Whether writes can wait at their sender even without faults.
+    #[inline]
+    pub fn delays_writes(&self) -> bool {
+        match &self.traits.propagation {
+            Propagation::None | Propagation::Direct { .. } => false,
+            Propagation::Followers(propagator) => {
+                propagator.delays() || self.commit_notice() > Span::ZERO
+            }
+            Propagation::Lossy(_) | Propagation::Gossip { .. } | Propagation::Opaque => true,
+        }
     }
 
     /// When replicas poll for new writes; `None` if writes are sent to them unasked.

@@ -60,8 +60,9 @@ pub(super) struct Leadership {
     pub(super) fence_after: Option<Span>,
     /// Whether a leader that lost its disk comes back empty instead of copying other replicas.
     pub(super) wipes_backups: bool,
-    /// The time from a commit until the leader notifies its followers.
-    pub(super) commit_notice: Span,
+    /// The time from a commit until the leader notifies its followers; `None` if they serve writes
+    /// without waiting for that.
+    pub(super) commit_notice: Option<Span>,
 }
 
 /// How a write reaches the replicas while nothing fails.

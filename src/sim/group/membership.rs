@@ -9,6 +9,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::replication::Message;
 
 use crate::group::terms::Term;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 
 /// The state of a namespace's replicas. Without faults, it never changes.
@@ -152,10 +153,16 @@ pub(crate) struct ReplicaStatus {
     is_catching_up: bool,
     /// When a fault that made it miss writes last ended.
     back_since: Time,
-    /// The number of its requests for missed writes that have neither failed nor been answered.
+    /// The number of its requests for missed writes that have neither failed nor taken effect.
     open_requests: u32,
     /// The responses to these requests that are on their way.
     responses: Vec<CatchUpResponse>,
+    /// The responses that have arrived, while its servers store them.
+    pub(crate) transfer: Transfer,
+    /// When it last began to catch up. It may have missed any write that was sent until then.
+    pub(crate) missed_until: Time,
+    /// When it gets more of those writes, whose lag was not over; [`Time::NEVER`] if none are left.
+    pub(crate) next_batch: Time,
     /// Since when failed links have cut it off. Known only if that matters to the policy.
     cut_off_since: Option<Time>,
 }
@@ -177,6 +184,32 @@ pub(crate) struct MissedWrite {
     pub(crate) version: Version,
 }
 
+impl MissedWrite {
+    pub(crate) fn at(self, replica: ReplicaIx) -> ReceivedWrite {
+        ReceivedWrite {
+            replica,
+            key: self.key,
+            version: self.version,
+        }
+    }
+}
+
+/// Missed writes that have reached a replica, but are not visible yet.
+#[derive(Clone, Debug)]
+pub(crate) struct Transfer {
+    pub(crate) responses: Vec<CatchUpResponse>,
+    /// The number of writes that wait for a server or occupy one.
+    pub(crate) unstored: usize,
+}
+
+impl Transfer {
+    pub(crate) fn writes(&self) -> impl Iterator<Item = &MissedWrite> {
+        self.responses
+            .iter()
+            .flat_map(|response| response.missed.iter().flatten())
+    }
+}
+
 impl ReplicaStatus {
     const UP: ReplicaStatus = ReplicaStatus {
         outages: 0,
@@ -187,6 +220,12 @@ impl ReplicaStatus {
         back_since: Time::MIN,
         open_requests: 0,
         responses: Vec::new(),
+        transfer: Transfer {
+            responses: Vec::new(),
+            unstored: 0,
+        },
+        missed_until: Time::MIN,
+        next_batch: Time::NEVER,
         cut_off_since: None,
     };
 
@@ -285,8 +324,8 @@ impl ReplicaStatus {
         self.open_requests += 1;
     }
 
-    /// Records that one of its requests for missed writes gets no response.
-    pub(crate) fn fail_request(&mut self) {
+    /// Records that one of its requests for missed writes has failed or has taken effect.
+    pub(crate) fn close_request(&mut self) {
         self.open_requests -= 1;
     }
 
@@ -295,13 +334,12 @@ impl ReplicaStatus {
         self.responses.push(response);
     }
 
-    /// Returns a response that arrives now, and closes its request.
+    /// Returns a response that arrives now.
     pub(crate) fn receive_response(&mut self, now: Time) -> Option<CatchUpResponse> {
         let position = self
             .responses
             .iter()
             .position(|response| response.arrives <= now)?;
-        self.open_requests -= 1;
         Some(self.responses.remove(position))
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod channels;
 pub(crate) mod commits;
 pub(crate) mod confirmations;
 pub(crate) mod in_flight_writes;
+mod lagging_writes;
 mod lags;
 pub(crate) mod liveness;
 pub(crate) mod log_waiters;
@@ -41,6 +42,7 @@ use crate::group::absent_messages::AbsentMessages;
 use crate::group::channels::Channels;
 use crate::group::confirmations::Confirmations;
 use crate::group::in_flight_writes::InFlightWrites;
+use crate::group::lagging_writes::LaggingWrites;
 use crate::group::lags::Lags;
 use crate::group::log_waiters::LogWaiters;
 use crate::group::membership::Membership;
@@ -75,6 +77,8 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) channels: Channels,
     absent: AbsentMessages,
     lags: Lags,
+    /// Empty unless replicas can have to catch up.
+    pub(crate) lagging: LaggingWrites,
     pub(crate) unapplied: UnappliedWrites,
     /// The writes that wait for a server or occupy one, if a replica may be offered them again.
     pub(crate) being_stored: FxHashSet<ReceivedWrite>,
@@ -124,6 +128,7 @@ impl<'a> ReplicaGroup<'a> {
             channels: Channels::default(),
             absent: AbsentMessages::default(),
             lags: Lags::default(),
+            lagging: LaggingWrites::default(),
             unapplied: UnappliedWrites::default(),
             being_stored: FxHashSet::default(),
             clocks: clocks(trial, spec),

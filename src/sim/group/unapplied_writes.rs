@@ -11,7 +11,7 @@ use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 use crate::hold::Hold;
 
 /// A write that a follower has received.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ReceivedWrite {
     pub(crate) replica: ReplicaIx,
     pub(crate) key: KeyId,

@@ -1,7 +1,7 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
-use edgelag_base::{Span, Time};
-use edgelag_model::replication::{Delivery, Message, Participant};
+use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_model::replication::{Delivery, ExchangeKind, Message, Participant};
 
 use super::ReplicaHandler;
 use super::running::RunningExchange;
@@ -37,17 +37,20 @@ impl ReplicaHandler<'_, '_> {
         let Some(sent) = self.group.transmit(self.context, outgoing) else {
             return;
         };
+        // A probe's message waits for earlier ones, but no later one waits for it.
+        if subject.is_probe {
+            outgoing.delivery = Delivery::Independent;
+        }
+        let wait = wait + self.group.lag_of_message(self.context, outgoing);
+        if self.group.spec.has_faults {
+            self.note_wait_of_write(id, trip, wait);
+        }
+
         let Ok(transit) = sent.and_then(|transit| self.add_transfer_time(id, trip, transit)) else {
             let ends = self.group.endpoints_of(trip, outgoing.coordinator);
             self.context.note_lost(subject, ends);
             return;
         };
-        // A probe's message waits for earlier ones, but no later one waits for it.
-        if subject.is_probe {
-            outgoing.delivery = Delivery::Independent;
-        }
-
-        let wait = wait + self.group.lag_of_message(self.context, outgoing);
         let Some(wait) = self
             .group
             .wait_at_sender(self.context, outgoing, wait, transit.held)
@@ -73,6 +76,42 @@ impl ReplicaHandler<'_, '_> {
             let payload = Payload::Member(trip.message);
             self.context
                 .note_sent(subject, ends, Some(duration), payload);
+        }
+    }
+
+    /// Keeps catch-ups from overtaking the write in a message, even if the message is lost.
+    fn note_wait_of_write(&mut self, id: ExchangeId, trip: MemberMessage, wait: Span) {
+        let policy = &self.group.spec.policy;
+        if policy.delays_writes()
+            && trip.message == policy.final_message()
+            && trip.from == Participant::Coordinator
+            && self.exchanges[id].exchange.kind == ExchangeKind::Write
+            && let Participant::Replica(replica) = trip.to
+        {
+            self.note_wait_downstream(id, replica, wait);
+        }
+    }
+
+    /// Records the wait of a write for a replica, and for those that get the write through it.
+    fn note_wait_downstream(&mut self, id: ExchangeId, replica: ReplicaIx, wait: Span) {
+        let write = self.write_at(id, replica);
+        self.group.note_lagging(write, self.context.now(), wait);
+
+        let Some(source) = self
+            .group
+            .leader_for(self.exchanges[id].exchange.coordinator)
+        else {
+            return;
+        };
+        let relay = self.group.placement.at[replica];
+        for next in self
+            .group
+            .spec
+            .policy
+            .downstream_of(replica, source, &self.group.placement)
+        {
+            let lag = self.group.lag_of_log(self.context, relay, next);
+            self.note_wait_downstream(id, next, wait + lag);
         }
     }
 
@@ -161,7 +200,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Delivers a message to a participant of an exchange. A participant that is down, or in
     /// another term than a write, does not respond.
-    pub(super) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
+    pub(crate) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
         let running = &mut self.exchanges[id];
         if self
             .group

@@ -1,6 +1,6 @@
 //! Requests and messages that need a server at the replica that they reach.
 
-use edgelag_base::{Failure, LocationIx, ReplicaIx};
+use edgelag_base::{Failure, KeyId, LocationIx, ReplicaIx};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
@@ -17,6 +17,7 @@ use crate::hold::{ExchangeId, Hold};
 use crate::message::Endpoints;
 use crate::priority;
 use crate::server::station::{Job, ReplicaJob, Submission, Task};
+use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
 impl ReplicaHandler<'_, '_> {
@@ -276,9 +277,44 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
+    /// Lets the idle servers of a replica store a missed write for each of these keys. Returns how
+    /// many of them take time.
+    pub(crate) fn submit_missed(&mut self, replica: ReplicaIx, keys: &[KeyId]) -> usize {
+        let work = ServiceKind::ReplicaWrite;
+        let at = self.group.placement.at[replica];
+        let Some(station) = self.group.spec.station(ServerRole::Replicas, work, at) else {
+            return 0;
+        };
+
+        let namespace = self.group.index;
+        let stream = self
+            .group
+            .stream
+            .named("catch-up")
+            .substream(self.context.trial.streams.location(at))
+            .substream(self.context.now().label());
+        for (nth, &key) in (0..).zip(keys) {
+            let task = Task {
+                work,
+                rng_stream: stream.substream(nth),
+                priority: priority::WRITE,
+                copies: Copies {
+                    namespace,
+                    key,
+                    thinning: 1,
+                },
+            };
+            let job = Job::Replica(namespace, ReplicaJob::StoreMissed(replica));
+            self.stations
+                .submit_in_background(self.context, station, task, job);
+        }
+        keys.len()
+    }
+
     /// Continues after a server has done its part.
     pub(crate) fn finish_job(&mut self, job: ReplicaJob) {
         match job {
+            ReplicaJob::StoreMissed(replica) => self.end_missed_write(replica),
             ReplicaJob::Coordinate(hold) => self.resume(hold, Self::coordinate),
             ReplicaJob::Deliver(hold, at, message) => {
                 self.leave_server(hold.id(), at, message);
@@ -291,6 +327,7 @@ impl ReplicaHandler<'_, '_> {
     /// Drops a job whose server went down. The sender gets no response.
     pub(crate) fn abort_job(&mut self, job: ReplicaJob) {
         match job {
+            ReplicaJob::StoreMissed(replica) => self.end_missed_write(replica),
             ReplicaJob::Coordinate(hold) => self.release(hold),
             ReplicaJob::Deliver(hold, at, message) => {
                 self.leave_server(hold.id(), at, message);

@@ -143,15 +143,11 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Notifies a replica that it has what an exchange awaits.
+    /// Notifies a replica that it has what an exchange awaits, after the events that are already due
+    /// at this instant.
     fn wake(&mut self, hold: Hold, replica: ReplicaIx) {
-        self.deliver_soon(hold, replica, Message::CaughtUp);
-    }
-
-    /// Delivers a message after the events that are already due at this instant.
-    pub(super) fn deliver_soon(&mut self, hold: Hold, replica: ReplicaIx, message: Message) {
         let priority = self.exchanges[hold.id()].priority();
-        let event = Event::AtMember(hold, Participant::Replica(replica), message);
+        let event = Event::AtMember(hold, Participant::Replica(replica), Message::CaughtUp);
         self.context.after(Span::ZERO, priority, event);
     }
 }

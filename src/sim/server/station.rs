@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
+use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, StationIx, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Resource;
 use edgelag_model::replication::{Message, Participant};
@@ -56,6 +56,8 @@ pub(crate) enum ReplicaJob {
     Coordinate(Hold),
     /// A member of an exchange handles a message.
     Deliver(Hold, Participant, Message),
+    /// A replica stores a write that it has missed.
+    StoreMissed(ReplicaIx),
 }
 
 impl Job {
@@ -86,6 +88,8 @@ struct Station<'a> {
     spec: &'a StationSpec,
     /// Waiting requests in order of arrival.
     waiting: VecDeque<Waiting>,
+    /// Work that gets a server only while no request waits. It takes no place in the queue.
+    background: VecDeque<(Task, Job)>,
     /// Time of the last change of the queue.
     queue_changed: Time,
     in_service: Slab<InService>,
@@ -128,6 +132,7 @@ impl<'a> Station<'a> {
             index,
             spec: &case.stations[index],
             waiting: VecDeque::new(),
+            background: VecDeque::new(),
             queue_changed: Time::MIN,
             in_service: Slab::new(),
             aborted: 0,
@@ -231,7 +236,16 @@ impl<'a> Station<'a> {
             self.begin_service(context, task, job, context.now());
             started += 1;
         }
+        self.serve_background(context);
         started
+    }
+
+    fn serve_background(&mut self, context: &mut Context) {
+        while self.has_free_server()
+            && let Some((task, job)) = self.background.pop_front()
+        {
+            self.begin_service(context, task, job, context.now());
+        }
     }
 
     /// Removes and returns the jobs that a crash destroys: first those in service, then those that
@@ -255,6 +269,9 @@ impl<'a> Station<'a> {
             } else {
                 self.waiting.push_back(waiting);
             }
+        }
+        if !caches_only {
+            lost.extend(self.background.drain(..).map(|(_, job)| job));
         }
         lost
     }
@@ -306,6 +323,23 @@ impl<'a> Stations<'a> {
         match station {
             Some(station) if self.exist() => self.serve_or_queue(context, station, task, job),
             _ => Submission::Immediate,
+        }
+    }
+
+    /// Submits a replica's task that gives way to all requests, and is never rejected.
+    pub(crate) fn submit_in_background(
+        &mut self,
+        context: &mut Context,
+        index: StationIx,
+        task: Task,
+        job: Job,
+    ) {
+        let station = &mut self.all[index];
+        if context.trial.full_load.is_some() {
+            station.take_sampled(context, task, job);
+        } else {
+            station.background.push_back((task, job));
+            station.serve_background(context);
         }
     }
 

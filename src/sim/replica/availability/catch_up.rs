@@ -1,10 +1,11 @@
 //! Catch-up: replicas that were down or unreachable request the writes that they have missed.
 //!
-//! A replica sends a request (`request_missed`), its source responds (`send_missed`), and the
-//! replica stores the response (`receive_missed`). Meanwhile, new writes may have to wait
-//! (`hold_back`).
+//! A replica sends a request (`request_missed`), its source responds (`send_missed`), the replica's
+//! servers store the response (`receive_missed`), and it becomes visible (`apply_missed`). Meanwhile,
+//! new writes may have to wait (`hold_back`). Writes whose lag is not over follow in further
+//! responses (`send_next_batch`).
 
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{KeyId, ReplicaIx, Span, Time};
 use edgelag_model::faults::LinkEnds;
 use edgelag_model::replication::{ExchangeKind, Message, Participant};
 
@@ -12,7 +13,6 @@ use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::group::ReplicaGroup;
 use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
-use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
@@ -64,7 +64,7 @@ impl ReplicaGroup<'_> {
         };
 
         let is_behind = self.membership[replica].is_catching_up()
-            || !self.not_received_from(replica, &[leader]).is_empty();
+            || !self.missing_from(replica, &[leader]).is_empty();
         if is_behind && self.membership[replica].is_up() {
             self.membership[replica].begin_catch_up();
             self.request_missed(context, replica, Connection::Closed);
@@ -92,7 +92,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// Lets replicas request the writes that they may have missed over links that have recovered,
-    /// if the policy resends them. The others must not ask: the response would overtake their lag.
+    /// if the policy resends them.
     pub(super) fn request_missed_over(&mut self, context: &mut Context, links: &LinkEnds) {
         if !self.spec.has_faults || !self.spec.policy.resends_missed() {
             return;
@@ -130,6 +130,7 @@ impl ReplicaGroup<'_> {
             let round_trip = self.base_round_trip(context, replica, source);
             delay += Span::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
         }
+        self.membership[replica].missed_until = context.now();
         self.schedule_request(context, replica, delay);
     }
 
@@ -144,10 +145,35 @@ impl ReplicaGroup<'_> {
         if let Some(response) = self.response_to(context, replica) {
             let delay = response.arrives.since(context.now());
             self.membership[replica].expect_response(response);
-            self.schedule_change(context, delay, MembershipChange::CaughtUp(replica));
+            self.schedule_change(context, delay, MembershipChange::ReceivesMissed(replica));
+            self.schedule_next_batch(context, replica);
         } else {
-            self.membership[replica].fail_request();
+            self.membership[replica].close_request();
         }
+    }
+
+    fn schedule_next_batch(&mut self, context: &mut Context, replica: ReplicaIx) {
+        let status = &mut self.membership[replica];
+        if let Some(due) = self.lagging.next_batch(replica, status.missed_until)
+            && due < status.next_batch
+        {
+            status.next_batch = due;
+            let delay = due.since(context.now());
+            self.schedule_change(context, delay, MembershipChange::BatchDue(replica));
+        }
+    }
+
+    /// Sends the missed writes whose lag has ended since the last response.
+    pub(super) fn send_next_batch(&mut self, context: &mut Context, replica: ReplicaIx) {
+        let status = &mut self.membership[replica];
+        // An earlier batch has taken the place of this one.
+        if status.next_batch != context.now() {
+            return;
+        }
+
+        status.next_batch = Time::NEVER;
+        status.open_request();
+        self.send_missed(context, replica);
     }
 
     /// The response to a replica's request; `None` if no source can send one. Without a leader, it
@@ -166,11 +192,14 @@ impl ReplicaGroup<'_> {
             Some(_) => vec![source],
             None => self.within_reach(context, source),
         };
-        let missed = self.not_received_from(replica, &sources);
-        let writes = self.count_writes(context, replica, &missed);
-        let transfer = self.spec.catch_up.transfer_time(writes);
-
         let now = context.now();
+        let missed = self.not_received_from(replica, &sources, now);
+        let keys = self.keys_of_writes(replica, &missed);
+        let writes = keys
+            .iter()
+            .map(|&key| context.trial.stratum_size(self.index, key));
+        let transfer = self.spec.catch_up.transfer_time(writes.sum());
+
         let all_sent = now + (transit.held + transfer);
         let outage = context.first_outage(self.index, self.placement.at[source], all_sent);
         Some(CatchUpResponse {
@@ -180,23 +209,28 @@ impl ReplicaGroup<'_> {
         })
     }
 
-    /// The number of writes that must be transferred to a replica. A log contains every write of a
-    /// key; otherwise only the newest one is sent.
-    fn count_writes(&self, context: &Context, replica: ReplicaIx, missed: &[MissedWrite]) -> u64 {
-        let weight = |write: &MissedWrite| context.trial.stratum_size(self.index, write.key);
+    /// The key of each write that a replica needs to get to the `missed` versions. A log contains
+    /// every write of a key; otherwise only the newest one is sent.
+    fn keys_of_writes(&self, replica: ReplicaIx, missed: &[MissedWrite]) -> Vec<KeyId> {
         let replays_log = self.spec.policy.orders_writes() && self.clocks.is_none();
         if !replays_log {
-            return missed.iter().map(weight).sum();
+            return missed.iter().map(|write| write.key).collect();
         }
 
-        let unapplied = self.unapplied.newest(&[replica]);
-        let mut count = 0;
-        for newest in missed {
-            let held = self.replicas.latest_version(replica, newest.key);
-            let received = unapplied.get(&newest.key).map_or(held, |&v| v.max(held));
-            count += weight(newest) * u64::from(newest.version.number() - received.number());
+        let mut received = self.unapplied.newest(&[replica]);
+        for stored in self.membership[replica].transfer.writes() {
+            let newest = received.entry(stored.key).or_insert(stored.version);
+            *newest = stored.version.max(*newest);
         }
-        count
+
+        let mut keys = Vec::new();
+        for &MissedWrite { key, version } in missed {
+            let held = self.replicas.latest_version(replica, key);
+            let newest = received.get(&key).map_or(held, |&it| it.max(held));
+            let count = version.number().saturating_sub(newest.number());
+            keys.extend(std::iter::repeat_n(key, count as usize));
+        }
+        keys
     }
 
     /// Whether a replica is a follower with a replay lag.
@@ -233,13 +267,58 @@ impl ReplicaGroup<'_> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Stores the response to a replica's request for missed writes. A replica that is down again
-    /// ignores it, and sends another request when it returns.
+    /// Hands the response to a replica's request for missed writes to its servers.
     pub(super) fn receive_missed(&mut self, replica: ReplicaIx) {
-        let Some(response) = self.group.membership[replica].receive_response(self.context.now())
+        let Some(mut response) =
+            self.group.membership[replica].receive_response(self.context.now())
         else {
             return;
         };
+
+        if let Some(missed) = &mut response.missed
+            && self.group.membership[replica].is_up()
+        {
+            // Unless the replica holds new writes back, some have arrived by themselves meanwhile.
+            if !self.group.membership[replica].is_catching_up() {
+                missed.retain(|write| !self.group.has_or_is_storing(write.at(replica)));
+            }
+            let keys = self.group.keys_of_writes(replica, missed);
+            self.group.membership[replica].transfer.unstored += self.submit_missed(replica, &keys);
+        }
+
+        self.group.membership[replica]
+            .transfer
+            .responses
+            .push(response);
+        self.apply_if_stored(replica);
+    }
+
+    /// A server has stored one of the missed writes of a replica, or has lost it in a crash.
+    pub(crate) fn end_missed_write(&mut self, replica: ReplicaIx) {
+        let transfer = &mut self.group.membership[replica].transfer;
+        transfer.unstored -= 1;
+        if transfer.unstored == 0 {
+            self.group.schedule_change(
+                self.context,
+                Span::ZERO,
+                MembershipChange::StoredMissed(replica),
+            );
+        }
+    }
+
+    pub(super) fn apply_if_stored(&mut self, replica: ReplicaIx) {
+        let transfer = &mut self.group.membership[replica].transfer;
+        if transfer.unstored == 0 {
+            for response in std::mem::take(&mut transfer.responses) {
+                self.apply_missed(replica, response);
+            }
+        }
+    }
+
+    /// Makes the writes in a response visible. A replica that is down again ignores it, and sends
+    /// another request when it returns.
+    fn apply_missed(&mut self, replica: ReplicaIx, response: CatchUpResponse) {
+        self.group.membership[replica].close_request();
         if !self.group.membership[replica].is_up() {
             return;
         }
@@ -254,13 +333,8 @@ impl ReplicaHandler<'_, '_> {
 
         let has_caught_up = !self.group.membership[replica].has_open_requests();
         if self.group.replays_later(replica) {
-            for &MissedWrite { key, version } in &missed {
-                let write = ReceivedWrite {
-                    replica,
-                    key,
-                    version,
-                };
-                self.queue_for_replay(write, None);
+            for write in &missed {
+                self.queue_for_replay(write.at(replica), None);
             }
         } else {
             self.store_missed(replica, &missed);
@@ -295,13 +369,8 @@ impl ReplicaHandler<'_, '_> {
 
     /// Lets a replica apply writes that it has missed, all at this instant.
     pub(super) fn store_missed(&mut self, replica: ReplicaIx, missed: &[MissedWrite]) {
-        for &MissedWrite { key, version } in missed {
-            let write = ReceivedWrite {
-                replica,
-                key,
-                version,
-            };
-            self.apply_received(write);
+        for write in missed {
+            self.apply_received(write.at(replica));
         }
     }
 
@@ -309,7 +378,13 @@ impl ReplicaHandler<'_, '_> {
     /// again.
     pub(super) fn deliver_held_back(&mut self) {
         for write in self.group.membership.release_held_back() {
-            self.deliver_soon(write.exchange, write.replica, write.message);
+            // It has had its turn at a server already.
+            self.deliver(
+                write.exchange.id(),
+                Participant::Replica(write.replica),
+                write.message,
+            );
+            self.release(write.exchange);
         }
     }
 }

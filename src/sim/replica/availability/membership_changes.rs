@@ -35,7 +35,11 @@ impl ReplicaHandler<'_, '_> {
             MembershipChange::RequestsMissed(replica) => {
                 self.group.send_missed(self.context, replica);
             }
-            MembershipChange::CaughtUp(replica) => self.receive_missed(replica),
+            MembershipChange::BatchDue(replica) => {
+                self.group.send_next_batch(self.context, replica)
+            }
+            MembershipChange::ReceivesMissed(replica) => self.receive_missed(replica),
+            MembershipChange::StoredMissed(replica) => self.apply_if_stored(replica),
             MembershipChange::Elected {
                 candidate,
                 election,

@@ -79,7 +79,8 @@ impl ReplicaHandler<'_, '_> {
             self.group.inherit(self.context, replica)
         } else {
             let sources = self.group.within_reach(self.context, replica);
-            self.group.missing_from(replica, &sources)
+            self.group
+                .not_received_from(replica, &sources, self.context.now())
         };
         self.store_missed(replica, &copied);
 

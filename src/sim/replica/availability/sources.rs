@@ -1,6 +1,6 @@
 //! Which writes a replica has missed, and which replicas can supply them.
 
-use edgelag_base::ReplicaIx;
+use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
 
 use crate::context::Context;
@@ -41,16 +41,18 @@ impl ReplicaGroup<'_> {
         missed
     }
 
-    /// The [missing](Self::missing_from) versions that must be sent to a follower: it has not even
-    /// received them.
+    /// The [missing](Self::missing_from) versions that must be sent to a follower now: it has not
+    /// even received them, and their lag is over.
     pub(super) fn not_received_from(
         &mut self,
         follower: ReplicaIx,
         sources: &[ReplicaIx],
+        now: Time,
     ) -> Vec<MissedWrite> {
         let unapplied = self.unapplied.newest(&[follower]);
 
-        let mut missed = self.missing_from(follower, sources);
+        let missing = self.missing_from(follower, sources);
+        let mut missed = self.without_lagging(follower, missing, now);
         missed.retain(|write| {
             let received = unapplied.get(&write.key);
             received.is_none_or(|&received| !self.replicas.covers(received, write.version))

@@ -1,0 +1,106 @@
+//! The writes that still wait at their sender for a lag, a poll or a repair. A catch-up must leave
+//! them out, or a fault would make a replica fresher.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_model::replication::CatchUp;
+
+use crate::group::ReplicaGroup;
+use crate::group::membership::MissedWrite;
+use crate::group::unapplied_writes::ReceivedWrite;
+
+/// What each replica may have by now, whether or not its messages have arrived.
+#[derive(Debug, Default)]
+pub(crate) struct LaggingWrites {
+    waiting: BinaryHeap<Reverse<LaggingWrite>>,
+    /// The join of the versions whose wait is over.
+    released: FxHashMap<(ReplicaIx, KeyId), Version>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct LaggingWrite {
+    due: Time,
+    sent: Time,
+    write: ReceivedWrite,
+}
+
+impl ReplicaGroup<'_> {
+    /// Records that a write which is sent `now` may leave its sender only after `wait`.
+    pub(crate) fn note_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Span) {
+        self.lagging.waiting.push(Reverse(LaggingWrite {
+            due: now + wait,
+            sent: now,
+            write,
+        }));
+        self.release_due_writes(now);
+    }
+
+    fn release_due_writes(&mut self, now: Time) {
+        let LaggingWrites { waiting, released } = &mut self.lagging;
+        while let Some(&Reverse(LaggingWrite { due, write, .. })) = waiting.peek()
+            && due <= now
+        {
+            waiting.pop();
+            if !self.commits.lost_writes.contains(write.key, write.version) {
+                let newest = released
+                    .entry((write.replica, write.key))
+                    .or_insert(write.version);
+                *newest = self.replicas.join(write.key, *newest, write.version);
+            }
+        }
+    }
+
+    /// Replaces each of a replica's `missed` writes by the newest version that its lag allows now.
+    pub(crate) fn without_lagging(
+        &mut self,
+        replica: ReplicaIx,
+        mut missed: Vec<MissedWrite>,
+        now: Time,
+    ) -> Vec<MissedWrite> {
+        self.release_due_writes(now);
+        let mut waiting: FxHashMap<KeyId, Vec<Version>> = FxHashMap::default();
+        for LaggingWrite { write, .. } in self.lagging.for_replica(replica) {
+            waiting.entry(write.key).or_default().push(write.version);
+        }
+
+        missed.retain_mut(|MissedWrite { key, version }| {
+            let is_offered = |&other: &Version| {
+                self.replicas.covers(*version, other)
+                    && !self.commits.lost_writes.contains(*key, other)
+            };
+            if !waiting.get(key).into_iter().flatten().any(is_offered) {
+                return true;
+            }
+
+            let released = self.lagging.released.get(&(replica, *key));
+            let Some(allowed) = released.copied().filter(is_offered) else {
+                return false;
+            };
+            *version = allowed;
+            !self
+                .replicas
+                .covers(self.replicas.latest_version(replica, *key), allowed)
+        });
+        missed
+    }
+}
+
+impl LaggingWrites {
+    fn for_replica(&self, replica: ReplicaIx) -> impl Iterator<Item = LaggingWrite> + Clone {
+        let waiting = self.waiting.iter().map(|it| it.0);
+        waiting.filter(move |it| it.write.replica == replica)
+    }
+
+    /// When the next batch is ready of the waiting writes that were sent to a replica `until` some
+    /// time; `None` if there are none left.
+    pub(crate) fn next_batch(&self, replica: ReplicaIx, until: Time) -> Option<Time> {
+        let writes = self.for_replica(replica).filter(|it| it.sent <= until);
+        let last = writes.clone().map(|it| it.due).max()?;
+        let deadlines = writes.map(|it| it.due + CatchUp::batch_interval(it.due.since(it.sent)));
+        Some(deadlines.fold(last, Time::min))
+    }
+}
