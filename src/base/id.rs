@@ -99,6 +99,10 @@ impl Version {
     /// Newer than every version that a write gets.
     pub const MAX: Version = Version(u32::MAX);
 
+    /// What a replica has that knows nothing of a key. Any other version replaces it, even the
+    /// initial value.
+    pub const NONE: Version = Version::absent(0);
+
     /// The flag for "not found" is the lowest bit, and the higher bits are the number. Packing both
     /// into one word keeps the large arrays of versions small.
     const ABSENT: u32 = 1;

@@ -26,9 +26,17 @@ impl Policy {
     #[inline]
     pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         match &self.traits.copies {
-            Copies::Everywhere => true,
+            Copies::Everywhere | Copies::Sloppy(_) => true,
             Copies::Ring(count) => Homes::on_ring(key, *count, placement.count()).contains(replica),
             Copies::AtHome(homes) => homes.of(key) == replica,
+        }
+    }
+
+    /// In a sloppy quorum, this replica and all later ones only stand in for others.
+    pub fn first_stand_in(&self) -> Option<ReplicaIx> {
+        match self.traits.copies {
+            Copies::Sloppy(homes) => Some(ReplicaIx(homes)),
+            Copies::Everywhere | Copies::Ring(_) | Copies::AtHome(_) => None,
         }
     }
 

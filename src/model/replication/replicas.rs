@@ -28,6 +28,10 @@ use super::merged_states::{MergingWrite, StateTable};
 
 /// The version of each key at each replica, now or at any time of a recorded history.
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a namespace has one, and every read uses it"
+)]
 pub enum Replicas {
     /// The current state; writes change it.
     Live(CurrentVersions),
@@ -41,6 +45,7 @@ impl Replicas {
     pub fn new(count: u16, initial: InitialVersions) -> Replicas {
         Replicas::Live(CurrentVersions {
             replica_count: usize::from(count),
+            homes: usize::from(count),
             initial,
             received: KeyRows::default(),
             held: Vec::new(),
@@ -49,6 +54,16 @@ impl Replicas {
             log: None,
             expirations: Expirations::default(),
         })
+    }
+
+    /// Lets the replicas from `first` on start empty. They must not have changed yet.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
+    #[must_use]
+    pub fn with_stand_ins(mut self, first: ReplicaIx) -> Replicas {
+        self.live_mut().homes = first.index();
+        self
     }
 
     /// Makes replicas merge received values with their own, instead of keeping the newest one.
@@ -233,8 +248,11 @@ impl Replicas {
         };
 
         // The replica may still be storing its earlier writes, which this one must include.
-        let last = live.last_coordinated.entry((replica, key)).or_insert(held);
-        let known = states.join(key, held, *last);
+        let last = live
+            .last_coordinated
+            .entry((replica, key))
+            .or_insert(live.initial.of(key));
+        let known = states.join(key, *last, held);
         *last = states.write(known, replica, write);
         *last
     }
@@ -388,6 +406,8 @@ impl Replicas {
 #[derive(Clone, Debug)]
 pub struct CurrentVersions {
     replica_count: usize,
+    /// This many first replicas start with the `initial` versions, and the others with nothing.
+    homes: usize,
     initial: InitialVersions,
     /// The keys that any replica has received, with their rows in `held`.
     received: KeyRows,
@@ -407,7 +427,8 @@ impl CurrentVersions {
     fn held(&self, replica: ReplicaIx, key: KeyId) -> Version {
         match self.received.get(key) {
             Some(row) => self.held[row * self.replica_count + replica.index()],
-            None => self.initial.of(key),
+            None if replica.index() < self.homes => self.initial.of(key),
+            None => Version::NONE,
         }
     }
 
@@ -415,8 +436,9 @@ impl CurrentVersions {
     #[inline]
     fn slot(&mut self, replica: ReplicaIx, key: KeyId) -> usize {
         let row = self.received.get(key).unwrap_or_else(|| {
-            let length = self.held.len() + self.replica_count;
-            self.held.resize(length, self.initial.of(key));
+            let start = self.held.len();
+            self.held.resize(start + self.homes, self.initial.of(key));
+            self.held.resize(start + self.replica_count, Version::NONE);
             self.received.add(key)
         });
         row * self.replica_count + replica.index()
@@ -451,6 +473,8 @@ impl JoinRule {
     #[inline]
     fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
+            _ if a == Version::NONE => b,
+            _ if b == Version::NONE => a,
             JoinRule::Newest => a.max(b),
             JoinRule::LastAccepted(order) => order.last_of(key, a, b),
             JoinRule::Merge(states) => states.join(key, a, b),

@@ -29,6 +29,8 @@ pub(super) struct Traits {
 pub(super) enum Copies {
     /// All of them.
     Everywhere,
+    /// This many first ones. The others are stand-ins, which start empty.
+    Sloppy(u16),
     /// This many consecutive replicas on a ring.
     Ring(u16),
     /// Only the key's home, which serves all requests for it.

@@ -198,6 +198,13 @@ impl<'a> ReplicaGroup<'a> {
         self.spec.policy.may_store(replica, key, &self.placement)
     }
 
+    pub(crate) fn is_stand_in(&self, replica: ReplicaIx) -> bool {
+        self.spec
+            .policy
+            .first_stand_in()
+            .is_some_and(|first| replica >= first)
+    }
+
     /// Whether a replica has no use for another copy of a write.
     pub(crate) fn has_or_is_storing(&self, write: ReceivedWrite) -> bool {
         let held = self.replicas.latest_version(write.replica, write.key);
@@ -252,6 +259,9 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
     let spec = &trial.case.namespaces[index];
     let initial = spec.catalogue.initial_versions(trial.stream(spec));
     let mut replicas = Replicas::new(spec.placement.count(), initial);
+    if let Some(first) = spec.policy.first_stand_in() {
+        replicas = replicas.with_stand_ins(first);
+    }
 
     let has_tokens = trial
         .case

@@ -410,6 +410,8 @@ impl Protocol for Quorum {
         Traits {
             copies: if has_ring {
                 Copies::Ring(n)
+            } else if sloppy {
+                Copies::Sloppy(n)
             } else {
                 Copies::Everywhere
             },

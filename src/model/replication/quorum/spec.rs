@@ -44,7 +44,7 @@ pub struct QuorumSpec {
     /// Hinted handoff: stores writes for replicas that missed them; default off.
     pub(crate) hints: Option<HintsSpec>,
     /// Sloppy quorum: whether other replicas stand in for home replicas that are down; default
-    /// false. Requires `n` and `hints`.
+    /// false. Stand-ins start empty. Requires `n` and `hints`.
     #[serde(default)]
     pub(crate) sloppy: bool,
     /// Anti-entropy: replicas periodically compare their data in pairs; default off.

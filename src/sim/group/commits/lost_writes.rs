@@ -173,7 +173,11 @@ impl ReplicaGroup<'_> {
         self.unapplied.drop_if(replica, |_| true);
 
         for key in self.received_keys_and(&unapplied) {
-            let version = self.initial_versions().of(key);
+            let version = if self.is_stand_in(replica) {
+                Version::NONE
+            } else {
+                self.initial_versions().of(key)
+            };
             let mut destroyed = self.surviving_version(replica, key);
             // Without a leader, a write can have committed before any replica has applied it.
             if self.leader().is_none()

@@ -20,7 +20,7 @@ impl ReplicaGroup<'_> {
 
         let mut missed = Vec::new();
         for key in self.received_keys_and(&unapplied) {
-            if !self.may_store(replica, key) {
+            if !self.may_store(replica, key) || self.is_stand_in(replica) {
                 continue;
             }
 
