@@ -131,9 +131,10 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
     let copies = policy.copies_per_key(placement);
     let is_at_coordinator = copies == 1 && policy.coordinator_stores();
     if !is_at_coordinator && (policy.reaches_all() || copies < placement.count()) {
-        let writes_per_replica = writes * f64::from(copies) / f64::from(placement.count());
-        for &at in &placement.at {
-            add_writes(at, writes_per_replica);
+        let holders = placement.replicas().filter(|&it| !policy.is_arbiter(it));
+        let writes_per_replica = writes * f64::from(copies) / holders.clone().count() as f64;
+        for replica in holders {
+            add_writes(placement.at[replica], writes_per_replica);
         }
     } else if policy.coordinator_stores() {
         for PossibleRoute { route, share } in

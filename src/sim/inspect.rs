@@ -108,6 +108,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
         let held: Vec<Version> = namespace
             .placement
             .replicas()
+            .filter(|&replica| !namespace.spec.policy.is_arbiter(replica))
             .map(|replica| namespace.replicas.latest_version(replica, key))
             .collect();
         let is_outdated = ledger.is_outranked(key, held[0]);

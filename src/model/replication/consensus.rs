@@ -33,15 +33,19 @@ use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits,
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConsensusSpec {
-    /// Location of the initial leader; by default the first replica that is neither a witness nor a
-    /// learner.
+    /// Location of the initial leader; by default the first replica without another role.
     pub(crate) leader: Option<String>,
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
-    /// Locations of replicas that vote but serve no reads and never lead.
+    /// Locations of replicas that vote, store the log and acknowledge writes, but serve no reads and
+    /// never lead, as in Spanner.
     #[serde(default)]
     pub(crate) witnesses: Vec<String>,
+    /// Locations of members that only vote in elections, as in MongoDB. They store nothing, so a
+    /// write needs a majority of all votes from the other voters, or all of those if they are fewer.
+    #[serde(default)]
+    pub(crate) arbiters: Vec<String>,
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
     #[serde(default)]
     pub(crate) learners: Vec<String>,
@@ -178,10 +182,12 @@ impl ConsensusRead {
 #[derive(Clone, Copy, Debug)]
 struct Roles {
     initial_leader: ReplicaIx,
-    /// All replicas except the learners.
+    /// The replicas that acknowledge writes: all except learners and arbiters.
     voters: ReplicaSet,
     /// The voters that serve no reads and never lead.
     witnesses: ReplicaSet,
+    /// The members that vote only in elections.
+    arbiters: ReplicaSet,
 }
 
 impl Roles {
@@ -200,25 +206,20 @@ impl Roles {
             return Err(ConfigError::new("leader", problem));
         }
 
-        let witnesses = find_replicas("witnesses", &spec.witnesses, placement, find_location)?;
-        let learners = find_replicas("learners", &spec.learners, placement, find_location)?;
+        let mut with_role = ReplicaSet::EMPTY;
+        let mut find =
+            |field, names| find_replicas(field, names, &mut with_role, placement, find_location);
+        let witnesses = find("witnesses", &spec.witnesses)?;
+        let learners = find("learners", &spec.learners)?;
+        let arbiters = find("arbiters", &spec.arbiters)?;
 
-        for name in &spec.learners {
-            let replicas = replicas_named(name, placement, find_location);
-            if replicas.iter().any(|&replica| witnesses.contains(replica)) {
-                let problem = format!(
-                    "`{name}` is both a witness and a learner; remove it from one of the lists"
-                );
-                return Err(ConfigError::new("learners", problem));
-            }
-        }
-
-        let can_lead = |replica| !witnesses.contains(replica) && !learners.contains(replica);
+        let can_lead = |replica| !with_role.contains(replica);
         let leader = if let Some(name) = &spec.leader {
             let leader = find_named("leader", name, placement, find_location)?[0];
             if !can_lead(leader) {
                 let problem = format!(
-                    "the leader `{name}` cannot be a witness or a learner; remove it from that list"
+                    "the leader `{name}` cannot be a witness, a learner or an arbiter; \
+                     remove it from that list"
                 );
                 return Err(ConfigError::new("leader", problem));
             }
@@ -226,15 +227,18 @@ impl Roles {
         } else {
             let first = placement.replicas().find(|&replica| can_lead(replica));
             first.ok_or_else(|| {
-                ConfigError::of_policy("no replica can lead: all are witnesses or learners")
+                ConfigError::of_policy(
+                    "no replica can lead: all are witnesses, learners or arbiters",
+                )
             })?
         };
 
         let all: ReplicaSet = placement.replicas().collect();
         Ok(Roles {
             initial_leader: leader,
-            voters: all.difference(learners),
+            voters: all.difference(learners).difference(arbiters),
             witnesses,
+            arbiters,
         })
     }
 }
@@ -254,10 +258,11 @@ fn find_named(
     Ok(replicas)
 }
 
-/// The replicas at the locations that the parameter `field` lists.
+/// The replicas at the locations that the parameter `field` lists. Adds them to those `with_role`.
 fn find_replicas(
     field: &'static str,
     names: &[String],
+    with_role: &mut ReplicaSet,
     placement: &Placement,
     find_location: FindLocation,
 ) -> Result<ReplicaSet, ConfigError> {
@@ -268,6 +273,11 @@ fn find_replicas(
             if replicas.contains(replica) {
                 return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
             }
+            if with_role.contains(replica) {
+                let problem = format!("`{name}` has two roles; remove it from one of the lists");
+                return Err(ConfigError::new(field, problem));
+            }
+            with_role.insert(replica);
             replicas.insert(replica);
         }
     }
@@ -313,7 +323,10 @@ impl Consensus {
 
     /// The replicas to which the current leader sends its log.
     fn followers(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
-        placement.replicas_except(self.leader(placement))
+        let arbiters = self.roles.arbiters;
+        placement
+            .replicas_except(self.leader(placement))
+            .filter(move |&replica| !arbiters.contains(replica))
     }
 
     /// The voters except the current leader.
@@ -324,14 +337,18 @@ impl Consensus {
     }
 
     fn majority(&self) -> u16 {
-        self.roles.voters.count() / 2 + 1
+        self.election().write_quorum()
     }
 
     fn has_data(&self, replica: ReplicaIx) -> bool {
-        !self.roles.witnesses.contains(replica)
+        !self
+            .roles
+            .witnesses
+            .union(self.roles.arbiters)
+            .contains(replica)
     }
 
-    /// The nearest replica that is no witness, and all that are as near, even witnesses.
+    /// The nearest replica that serves reads, and all that are as near, whatever their role.
     #[inline]
     fn nearest_with_data<'p>(&self, from: LocationIx, placement: &'p Placement) -> &'p [ReplicaIx] {
         placement.nearest[from]
@@ -559,7 +576,8 @@ impl Consensus {
 
         Election {
             timeout,
-            voters: self.roles.voters,
+            voters: self.roles.voters.union(self.roles.arbiters),
+            arbiters: self.roles.arbiters,
             electable: self.roles.voters.difference(self.roles.witnesses),
             lease,
         }
@@ -581,7 +599,7 @@ impl Protocol for Consensus {
         };
 
         Traits {
-            copies: Copies::Everywhere,
+            copies: Copies::Except(self.roles.arbiters),
             writer: Writer::Leader(Leadership {
                 initial: self.roles.initial_leader,
                 election: Some(self.election()),

@@ -440,6 +440,7 @@ impl Protocol for PrimaryBackup {
         let promotion = self.promote_after.map(|timeout| Election {
             timeout,
             voters: ReplicaSet::EMPTY,
+            arbiters: ReplicaSet::EMPTY,
             electable: ReplicaSet::FULL,
             lease: None,
         });

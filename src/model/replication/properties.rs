@@ -21,22 +21,28 @@ use crate::hedge_delay::HedgeAfter;
 
 /// Where keys are stored.
 impl Policy {
-    /// Whether a replica may store a key. A quorum and `single` can have fewer copies than
-    /// replicas.
+    /// Whether a replica may store a key. There can be fewer copies than replicas.
     #[inline]
     pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         match &self.traits.copies {
             Copies::Everywhere | Copies::Sloppy(_) => true,
+            Copies::Except(excluded) => !excluded.contains(replica),
             Copies::Ring(count) => Homes::on_ring(key, *count, placement.count()).contains(replica),
             Copies::AtHome(homes) => homes.of(key) == replica,
         }
+    }
+
+    /// Whether a replica only votes, and stores no key.
+    pub fn is_arbiter(&self, replica: ReplicaIx) -> bool {
+        self.election()
+            .is_some_and(|election| election.arbiters.contains(replica))
     }
 
     /// In a sloppy quorum, this replica and all later ones only stand in for others.
     pub fn first_stand_in(&self) -> Option<ReplicaIx> {
         match self.traits.copies {
             Copies::Sloppy(homes) => Some(ReplicaIx(homes)),
-            Copies::Everywhere | Copies::Ring(_) | Copies::AtHome(_) => None,
+            Copies::Everywhere | Copies::Except(_) | Copies::Ring(_) | Copies::AtHome(_) => None,
         }
     }
 

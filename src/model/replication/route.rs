@@ -90,7 +90,7 @@ impl Policy {
             Copies::AtHome(homes) => {
                 return any_route.to_each_replica(&homes.shares(placement.count()));
             }
-            Copies::Everywhere | Copies::Sloppy(_) | Copies::Ring(_) => {}
+            Copies::Everywhere | Copies::Except(_) | Copies::Sloppy(_) | Copies::Ring(_) => {}
         }
 
         let mut routes = Vec::new();

@@ -29,6 +29,8 @@ pub(super) struct Traits {
 pub(super) enum Copies {
     /// All of them.
     Everywhere,
+    /// All but these.
+    Except(ReplicaSet),
     /// This many first ones. The others are stand-ins, which start empty.
     Sloppy(u16),
     /// This many consecutive replicas on a ring.
@@ -110,6 +112,8 @@ pub struct Election {
     pub timeout: Span,
     /// The replicas that vote; empty if an external service promotes a replica, without votes.
     pub voters: ReplicaSet,
+    /// The voters that store nothing.
+    pub arbiters: ReplicaSet,
     /// The replicas that can become the leader.
     pub electable: ReplicaSet,
     /// How long a leader without contact to a majority continues to answer reads alone; `None` if
@@ -121,6 +125,12 @@ impl Election {
     /// Whether an external service promotes a replica, which need not have all committed writes.
     pub const fn is_promotion(self) -> bool {
         self.voters.is_empty()
+    }
+
+    /// The number of acknowledgments that commit a write.
+    pub fn write_quorum(self) -> u16 {
+        let with_log = self.voters.difference(self.arbiters);
+        (self.majority() as u16).min(with_log.count())
     }
 
     /// The number of votes that win an election.

@@ -23,6 +23,7 @@ const LEADER_KEYS: [&str; 3] = [
     "quorum.coordinator.at",
 ];
 const WITNESSES: &str = "consensus.witnesses";
+const ARBITERS: &str = "consensus.arbiters";
 const LEARNERS: &str = "consensus.learners";
 
 /// The policies whose only replica is an origin, which has no copies elsewhere.
@@ -228,7 +229,9 @@ impl Mover<'_> {
     fn sort_by_role(&self, layout: &mut Layout, policy_path: &str) -> usize {
         let leaders = LEADER_KEYS.map(|key| self.names_at(&format!("{policy_path}.{key}")));
         let leaders = leaders.concat();
-        let witnesses = self.names_at(&format!("{policy_path}.{WITNESSES}"));
+        let witnesses = [WITNESSES, ARBITERS]
+            .map(|key| self.names_at(&format!("{policy_path}.{key}")))
+            .concat();
 
         let leads = |location: &str| {
             leaders.iter().any(|leader| {
@@ -250,7 +253,7 @@ impl Mover<'_> {
                 self.set(&path, Value::String(leader.clone()))?;
             }
         }
-        for key in [WITNESSES, LEARNERS] {
+        for key in [WITNESSES, ARBITERS, LEARNERS] {
             self.rename_list(&format!("{policy_path}.{key}"), successors)?;
         }
         Ok(())

@@ -14,7 +14,7 @@ use crate::spec::locations::{CombinationsSpec, LocationNames};
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value};
 
 /// The parameters of replication policies that name one of the replicas.
-const ROLES: [&str; 3] = ["primary", "leader", "witnesses"];
+const ROLES: [&str; 4] = ["primary", "leader", "witnesses", "arbiters"];
 
 /// Whether a table stands for combinations, and not for keys with lists.
 pub(super) fn is_combinations(table: &Table) -> bool {

@@ -211,11 +211,12 @@ impl ReplicaGroup<'_> {
             return false;
         };
 
-        let without_disk = self
+        let with_log = self
             .placement
             .replicas()
-            .filter(|&voter| rules.voters.contains(voter) && !self.membership[voter].has_disk());
-        !rules.is_promotion() && without_disk.count() < rules.majority()
+            .filter(|&it| rules.voters.contains(it) && !rules.arbiters.contains(it));
+        let without_disk = with_log.filter(|&voter| !self.membership[voter].has_disk());
+        without_disk.count() < usize::from(rules.write_quorum())
     }
 
     /// Records that a new write is lost from the start if the primary at its coordinator has been

@@ -46,7 +46,10 @@ impl ReplicaGroup<'_> {
         let location = self.placement.at[replica];
         let mut is_data_left = false;
         for &other in &self.spec.placement.nearest[location] {
-            if other == replica || !self.membership[other].has_disk() {
+            if other == replica
+                || !self.membership[other].has_disk()
+                || self.spec.policy.is_arbiter(other)
+            {
                 continue;
             }
             if self.can_ask(context, replica, other) {
