@@ -190,6 +190,8 @@ pub(crate) enum MembershipChange {
     ReceivesMissed(ReplicaIx),
     /// The servers of a replica have stored its missed writes.
     StoredMissed(ReplicaIx),
+    /// The locations on both sides of failed links detect that these work again.
+    LinksHealed,
     /// A replica receives the votes of a majority in the election with this number.
     Elected { candidate: ReplicaIx, election: u16 },
     /// A replica that lost its disk searches for a source to copy. `loss` counts its lost disks.

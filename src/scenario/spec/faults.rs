@@ -33,7 +33,8 @@ pub(crate) struct FaultSpec {
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
     /// Time until other locations detect the fault and switch to another location, if the policy
-    /// allows that; 1s by default.
+    /// allows that; 1s by default. Clients turn to a new leader no earlier. After a partition, the
+    /// side of a replaced primary takes as long to learn of its successor.
     pub(crate) detection_time: Option<Spanned<Span>>,
 }
 

@@ -297,6 +297,16 @@ impl<'a> Faults<'a> {
         !self.is_partitioned(one, other) && !self.is_partitioned(other, one)
     }
 
+    /// Whether a link failure between two locations has ended less than its detection time ago.
+    pub(crate) fn is_healing(&self, one: LocationIx, other: LocationIx, now: Time) -> bool {
+        self.occurrences.iter().any(|occurrence| {
+            let fault = &self.all[usize::from(occurrence.fault)];
+            (occurrence.until..occurrence.until + fault.detection_time).contains(&now)
+                && failed_links(fault)
+                    .is_some_and(|ends| ends.affects(one, other) || ends.affects(other, one))
+        })
+    }
+
     /// Whether a location is at the first end of links that are down: a `partition` names it, or the
     /// `from` of a `link-down`.
     pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {

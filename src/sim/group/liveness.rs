@@ -1,7 +1,7 @@
 //! Which nodes can handle a request during faults, and which ones the locations prefer.
 
-use edgelag_base::{LocationIx, Time};
-use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
+use edgelag_base::{LocationIx, ReplicaIx, Time};
+use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, Placement, Timer};
 
 use crate::context::Context;
 use crate::group::ReplicaGroup;
@@ -62,7 +62,8 @@ impl ReplicaGroup<'_> {
 
     /// Updates which replicas each location knows to be unavailable, and makes it prefer the
     /// others.
-    pub(crate) fn prefer_reachable_replicas(&mut self, now: Time) {
+    pub(crate) fn prefer_reachable_replicas(&mut self, context: &Context) {
+        let now = context.now();
         let membership = &self.membership;
         let placement = self.placement.to_mut();
         let locations = placement.nearest.len();
@@ -86,6 +87,31 @@ impl ReplicaGroup<'_> {
                 refuses || membership.is_known_down(location, replica)
             });
         }
+
+        if let Some(outdated) = self.outdated_placement.take()
+            && let Some(replaced) = self.spec.policy.leader(&outdated)
+            && self.has_failed_undetected(context, replaced)
+        {
+            let mut current = Placement::clone(&self.placement);
+            current.leader = outdated.leader;
+            current.believed_leaders = outdated.believed_leaders;
+            self.outdated_placement = Some(Box::new(current));
+        }
+    }
+
+    /// Whether a replica is down or separated from others, and nobody has detected that yet.
+    fn has_failed_undetected(&self, context: &Context, replica: ReplicaIx) -> bool {
+        let at = self.placement.at[replica];
+        if !self.membership[replica].is_up() {
+            return !self.membership.is_known_down(at, replica);
+        }
+
+        self.placement.replicas().any(|other| {
+            !self.reaches(context, other, replica)
+                && !self
+                    .membership
+                    .is_known_down(self.placement.at[other], replica)
+        })
     }
 
     /// Whether the sender of a read knows that too few replicas can answer it now.

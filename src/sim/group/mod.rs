@@ -61,6 +61,8 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) spec: &'a Namespace,
     /// The locations of its replicas, and the order in which each location currently prefers them.
     pub(crate) placement: Cow<'a, Placement>,
+    /// The placement as clients see it while they still turn to a replaced leader.
+    pub(crate) outdated_placement: Option<Box<Placement>>,
     /// Which replicas are up, and what waits for the others.
     pub(crate) membership: Membership,
     pub(crate) terms: Terms,
@@ -118,6 +120,7 @@ impl<'a> ReplicaGroup<'a> {
             index,
             spec,
             placement: Cow::Borrowed(&spec.placement),
+            outdated_placement: None,
             membership: Membership::new(spec.placement.at.len()),
             terms: Terms::default(),
             stream: trial.stream(spec),

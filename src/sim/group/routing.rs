@@ -1,7 +1,7 @@
 //! The routes of requests, given what the locations know about the replicas at the moment.
 
 use edgelag_base::{Time, Version};
-use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Route};
+use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Placement, Route};
 
 use crate::group::ReplicaGroup;
 use crate::requests::Request;
@@ -15,7 +15,23 @@ impl ReplicaGroup<'_> {
         let asker = Asker::new(request.from, Purpose::Policy.of(request.rng_stream));
         self.spec
             .policy
-            .route(kind, request.key, asker, &self.placement)
+            .route(kind, request.key, asker, self.placement_of_clients())
+    }
+
+    /// Where the request of an exchange goes if its sender sends it again now.
+    pub(crate) fn renewed_route(&self, exchange: &Exchange) -> Route<'_> {
+        self.spec
+            .policy
+            .route_of(exchange, self.placement_of_clients())
+            .renewed()
+    }
+
+    /// What clients and caches believe about the replicas. The replicas may know of a newer leader.
+    #[inline]
+    pub(crate) fn placement_of_clients(&self) -> &Placement {
+        self.outdated_placement
+            .as_deref()
+            .unwrap_or(&self.placement)
     }
 
     /// The route that an exchange has taken.

@@ -293,7 +293,7 @@ impl<'w> Inspection<'w> {
     /// The worst answer on any route of a read that `sender` sends to the replicas.
     fn answer_of_replicas(&self, sender: LocationIx) -> WorstAnswer {
         let policy = &self.namespace.spec.policy;
-        let placement = &*self.namespace.placement;
+        let placement = self.namespace.placement_of_clients();
 
         // The result is the same with any stream.
         let asker = Asker::new(sender, self.namespace.stream);

@@ -128,8 +128,8 @@ impl ReplicaHandler<'_, '_> {
     /// Routes a request that has waited again, and sends it to its coordinator.
     pub(super) fn send_to_coordinator(&mut self, id: ExchangeId) {
         let running = &mut self.exchanges[id];
-        let route = self.group.route_of(&running.exchange);
-        running.exchange.reroute(route.renewed());
+        let route = self.group.renewed_route(&running.exchange);
+        running.exchange.reroute(route);
 
         let RunningExchange {
             from, rng_stream, ..

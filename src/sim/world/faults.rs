@@ -32,7 +32,7 @@ impl World<'_> {
         }
         for namespace in case.namespace_indices() {
             self.replicas(namespace)
-                .apply_fault(&fault.effect, occurrence.from, phase);
+                .apply_fault(fault, occurrence.from, phase);
             self.route_effects();
         }
         if phase == FaultPhase::Ends {

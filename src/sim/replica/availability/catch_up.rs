@@ -343,7 +343,7 @@ impl ReplicaHandler<'_, '_> {
             self.group.membership[replica].end_catch_up();
             self.note_change(replica, ReplicaChange::CaughtUp);
         }
-        self.group.prefer_reachable_replicas(self.context.now());
+        self.group.prefer_reachable_replicas(self.context);
 
         if self.may_miss_more(replica) {
             self.group

@@ -37,6 +37,7 @@ impl ReplicaHandler<'_, '_> {
         self.group.membership.leadership.regain_majority();
         self.group.membership.leadership.recover();
         self.group.begin_term(self.context, leader, Loss::Promotion);
+        self.group.update_cut_off(self.context);
         self.resend_parked();
     }
 }

@@ -40,6 +40,10 @@ impl ReplicaHandler<'_, '_> {
             }
             MembershipChange::ReceivesMissed(replica) => self.receive_missed(replica),
             MembershipChange::StoredMissed(replica) => self.apply_if_stored(replica),
+            MembershipChange::LinksHealed => {
+                self.group.review_leadership(self.context);
+                self.resend_parked();
+            }
             MembershipChange::Elected {
                 candidate,
                 election,
@@ -61,7 +65,7 @@ impl ReplicaHandler<'_, '_> {
     /// Lets all locations avoid a replica if it is still down.
     fn detect_outage(&mut self, replica: ReplicaIx) {
         self.group.membership[replica].detect();
-        self.group.prefer_reachable_replicas(self.context.now());
+        self.group.prefer_reachable_replicas(self.context);
         self.resend_parked();
     }
 
@@ -90,7 +94,7 @@ impl ReplicaHandler<'_, '_> {
         self.group.membership[replica].detect();
         self.group.elect_if_needed(self.context);
         self.group.begin_catch_up(self.context, replica);
-        self.group.prefer_reachable_replicas(self.context.now());
+        self.group.prefer_reachable_replicas(self.context);
 
         self.resend_parked();
     }

@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::conflicts::ClockFault;
-use edgelag_model::faults::{FaultEffect, LinkEnds, LinkImpairment};
+use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment};
 
 use crate::context::Context;
 use crate::event::{FaultPhase, MembershipChange};
@@ -11,10 +11,20 @@ use crate::replica::ReplicaHandler;
 
 impl ReplicaHandler<'_, '_> {
     /// Applies a phase of a fault that began at `since`.
-    pub(crate) fn apply_fault(&mut self, effect: &FaultEffect, since: Time, phase: FaultPhase) {
+    pub(crate) fn apply_fault(&mut self, fault: &Fault, since: Time, phase: FaultPhase) {
+        let effect = &fault.effect;
         let loses_disk = effect.loses_disk() && !self.group.spec.policy.survives_lost_disks();
         match effect {
-            FaultEffect::Link { ends, impairment } => self.change_links(ends, *impairment, phase),
+            FaultEffect::Link { ends, impairment } => {
+                self.change_links(ends, *impairment, phase);
+                if phase == FaultPhase::Ends && self.group.spec.policy.promotes() {
+                    self.group.schedule_change(
+                        self.context,
+                        fault.detection_time,
+                        MembershipChange::LinksHealed,
+                    );
+                }
+            }
             FaultEffect::Site {
                 at, caches_only, ..
             } => {
@@ -110,9 +120,7 @@ impl ReplicaHandler<'_, '_> {
         }
 
         if self.group.spec.has_faults {
-            self.group.update_cut_off(self.context);
-            self.group.spread_terms(self.context);
-            self.group.elect_if_needed(self.context);
+            self.group.review_leadership(self.context);
         }
         if phase != FaultPhase::Begins {
             self.group.update_known_links(self.context);
@@ -147,6 +155,13 @@ impl FaultPhase {
 }
 
 impl ReplicaGroup<'_> {
+    /// Updates who leads, and who knows it, after links have changed.
+    pub(super) fn review_leadership(&mut self, context: &mut Context) {
+        self.spread_terms(context);
+        self.update_cut_off(context);
+        self.elect_if_needed(context);
+    }
+
     fn change_clock_fault(&mut self, fault: ClockFault, phase: FaultPhase) {
         let Some(clocks) = &mut self.clocks else {
             return;
@@ -181,6 +196,6 @@ impl ReplicaGroup<'_> {
         }
 
         self.membership.set_unreachable(unreachable);
-        self.prefer_reachable_replicas(context.now());
+        self.prefer_reachable_replicas(context);
     }
 }

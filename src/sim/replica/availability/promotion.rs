@@ -17,7 +17,10 @@ impl ReplicaGroup<'_> {
         }
 
         for replica in self.placement.replicas() {
-            let is_cut_off = self.is_cut_off(context, replica);
+            // The backups of a replaced primary don't come back, so it stays fenced until it steps down.
+            let stays_cut_off = self.membership[replica].cut_off_since().is_some()
+                && !self.terms.knows_leader(self.placement.at[replica]);
+            let is_cut_off = stays_cut_off || self.is_cut_off(context, replica);
             self.membership[replica].set_cut_off(is_cut_off, context.now());
         }
     }

@@ -48,6 +48,7 @@ impl ReplicaGroup<'_> {
         self.terms.begin(ended, locations, &mut self.replicas);
         if self.leader() != Some(leader) {
             self.terms.note_takeover();
+            self.outdated_placement = Some(Box::new(self.placement_of_clients().clone()));
         }
 
         self.membership[leader].end_catch_up();
@@ -91,7 +92,7 @@ impl ReplicaGroup<'_> {
                 self.follow_new_leader(context, replica);
             }
         }
-        self.prefer_reachable_replicas(context.now());
+        self.prefer_reachable_replicas(context);
     }
 
     /// The latest term of the old and new primaries that a location reaches. All locations know of
@@ -100,8 +101,12 @@ impl ReplicaGroup<'_> {
         let election = self.spec.policy.election();
         let has_votes = election.is_some_and(|rules| !rules.is_promotion());
         let reaches = |leader: ReplicaIx| {
-            let faults = context.faults.as_ref();
-            faults.is_none_or(|faults| faults.are_connected(location, self.placement.at[leader]))
+            let at = self.placement.at[leader];
+            context.faults.as_ref().is_none_or(|faults| {
+                faults.are_connected(location, at)
+                    && (self.terms.knows_leader(location)
+                        || !faults.is_healing(location, at, context.now()))
+            })
         };
         if has_votes || self.leader().is_some_and(reaches) {
             return self.terms.current();
