@@ -33,7 +33,9 @@ pub use key_map::{KeyMap, KeyRows};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use problem::Problem;
-pub use quantity::{Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, format_memory};
+pub use quantity::{
+    Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, RateLimit, format_memory,
+};
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;
 pub use spanned::Spanned;

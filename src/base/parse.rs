@@ -12,7 +12,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
 use super::math::normalize_zero;
-use super::{Bandwidth, Bytes, Multiplier, Probability, Problem, Rate, Span};
+use super::{Bandwidth, Bytes, Multiplier, Probability, Problem, Rate, RateLimit, Span};
 
 /// A quantity that is written as text with a unit.
 trait Parse: Sized {
@@ -130,6 +130,16 @@ impl Parse for Rate {
     const PATTERN: &str = r"^\s*[0-9._eE+-]+\s*[kM]?\s*(rps|qps|/\s*[0-9.]*\s*(s|sec|second|min|minute|h|hour|d|day|week|month))\s*$";
 
     fn parse(text: &str) -> Result<Rate, Problem> {
+        Ok(RateLimit::parse(text)?.rate)
+    }
+}
+
+impl Parse for RateLimit {
+    const EXPECTED: &str = Rate::EXPECTED;
+    const USUAL_UNIT: &str = Rate::USUAL_UNIT;
+    const PATTERN: &str = Rate::PATTERN;
+
+    fn parse(text: &str) -> Result<RateLimit, Problem> {
         let per_second = ["rps", "qps"].map(|unit| text.trim_end().strip_suffix(unit));
         let (events, seconds) = match (text.split_once('/'), per_second) {
             (Some((events, period)), _) => (events, parse_period_seconds(period.trim())?),
@@ -137,8 +147,9 @@ impl Parse for Rate {
             (None, _) => return Err(missing_unit::<Rate>(text)),
         };
 
-        let events = parse_event_count(events.trim_end())?;
-        Rate::per_second(events / seconds).ok_or_else(|| negative_or_infinite(text))
+        let count = parse_event_count(events.trim_end())?;
+        let rate = Rate::per_second(count / seconds).ok_or_else(|| negative_or_infinite(text))?;
+        Ok(RateLimit { rate, count })
     }
 }
 
@@ -361,6 +372,9 @@ impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
 /// because the orphan rule forbids a blanket implementation.
 macro_rules! impl_deserialize_and_schema {
     ($quantity:ident) => {
+        impl_deserialize_and_schema!($quantity, written as $quantity);
+    };
+    ($quantity:ident, written as $name:ident) => {
         impl<'de> Deserialize<'de> for $quantity {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 deserializer.deserialize_any(QuantityVisitor(PhantomData))
@@ -369,7 +383,7 @@ macro_rules! impl_deserialize_and_schema {
 
         impl JsonSchema for $quantity {
             fn schema_name() -> Cow<'static, str> {
-                stringify!($quantity).into()
+                stringify!($name).into()
             }
 
             fn json_schema(_: &mut SchemaGenerator) -> Schema {
@@ -381,6 +395,7 @@ macro_rules! impl_deserialize_and_schema {
 
 impl_deserialize_and_schema!(Span);
 impl_deserialize_and_schema!(Rate);
+impl_deserialize_and_schema!(RateLimit, written as Rate);
 impl_deserialize_and_schema!(Probability);
 impl_deserialize_and_schema!(Bytes);
 impl_deserialize_and_schema!(Bandwidth);

@@ -47,6 +47,26 @@ impl Rate {
     }
 }
 
+/// A number of requests that are allowed per period. Unlike with a [`Rate`], the period matters:
+/// `60/min` allows a burst of 60, and `1/s` a burst of 1.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct RateLimit {
+    pub(crate) rate: Rate,
+    pub(crate) count: f64,
+}
+
+impl RateLimit {
+    /// The requests per second that it allows in the long run; 0 or more.
+    pub fn as_per_second(self) -> f64 {
+        self.rate.as_per_second()
+    }
+
+    /// The requests that it allows at once after an idle period; at least 1.
+    pub fn burst(self) -> f64 {
+        self.count.max(1.0)
+    }
+}
+
 /// A multiple of something, such as of all traffic; finite and greater than 0.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
 pub struct Multiplier(f64);

@@ -4,24 +4,22 @@ use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{KeyId, Rate, Span, Time, defaults};
+use edgelag_base::{KeyId, RateLimit, Span, Time, defaults};
 
-/// A burst may contain as many requests as the rate allows in this time, and at least one request.
-pub const BURST: Span = Span::from_nanos(1_000_000_000);
-
-/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. A
-/// burst may contain as many requests as the limit allows in one second, and at least one request.
+/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
+/// Each limit is a token bucket that holds one period's requests: `"60/min"` allows a burst of 60,
+/// and `"1/s"` of 1. DynamoDB saves five minutes of capacity, so 6 write units are `"1800/5min"`.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuotaSpec {
     /// Maximum rate of writes to the same key; default unlimited.
-    pub writes_per_key: Option<Rate>,
+    pub writes_per_key: Option<RateLimit>,
     /// Maximum rate of reads and writes together to each partition; default unlimited.
-    pub requests: Option<Rate>,
+    pub requests: Option<RateLimit>,
     /// Maximum rate of reads from each partition; default unlimited.
-    pub reads: Option<Rate>,
+    pub reads: Option<RateLimit>,
     /// Maximum rate of writes to each partition; default unlimited.
-    pub(crate) writes: Option<Rate>,
+    pub(crate) writes: Option<RateLimit>,
     /// Number of partitions, to which successive keys belong in turn; default 1. With at least as
     /// many partitions as keys, each key has these limits for itself.
     #[serde(default = "defaults::number::<u32, 1>")]
@@ -57,7 +55,7 @@ impl QuotaSpec {
     }
 
     /// The rate that a limit allows each partition; `None` if it is unlimited.
-    pub fn rate_of(&self, limit: PartitionLimit) -> Option<Rate> {
+    pub fn rate_of(&self, limit: PartitionLimit) -> Option<RateLimit> {
         match limit {
             PartitionLimit::Requests => self.requests,
             PartitionLimit::Reads => self.reads,
@@ -111,7 +109,7 @@ impl QuotaRequest {
 
 /// One limit of a quota, for one partition or key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum RateLimit {
+enum Bucket {
     OfPartition(PartitionLimit, u32),
     WritesPerKey(KeyId),
 }
@@ -124,7 +122,7 @@ enum RateLimit {
 pub struct Quota {
     spec: QuotaSpec,
     /// When the server of each limit would have completed all accepted requests.
-    busy_until: FxHashMap<RateLimit, Time>,
+    busy_until: FxHashMap<Bucket, Time>,
 }
 
 impl Quota {
@@ -157,47 +155,48 @@ impl Quota {
         &self,
         partition: u32,
         limit: PartitionLimit,
-    ) -> (RateLimit, Option<Rate>) {
+    ) -> (Bucket, Option<RateLimit>) {
         (
-            RateLimit::OfPartition(limit, partition),
+            Bucket::OfPartition(limit, partition),
             self.spec.rate_of(limit),
         )
     }
 
-    fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (RateLimit, Option<Rate>) {
+    fn limit_of_key(&self, key: KeyId, request: QuotaRequest) -> (Bucket, Option<RateLimit>) {
         let rate = match request {
             QuotaRequest::Read => None,
             QuotaRequest::Write => self.spec.writes_per_key,
         };
-        (RateLimit::WritesPerKey(key), rate)
+        (Bucket::WritesPerKey(key), rate)
     }
 
     /// Counts a request against every limit that has a rate, and returns `true`. If the request
     /// would exceed any of the limits, this changes nothing and returns `false`.
-    fn try_charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
-        let service_times = limits
+    fn try_charge_all(&mut self, limits: &[(Bucket, Option<RateLimit>)], now: Time) -> bool {
+        let limited = limits
             .iter()
-            .filter_map(|&(limit, rate)| Some((limit, service_time(rate?))));
-
-        for (limit, service) in service_times.clone() {
-            if !self.has_room(limit, service, now) {
-                return false;
-            }
+            .filter_map(|&(limit, rate)| Some((limit, rate?)));
+        if !limited
+            .clone()
+            .all(|(limit, rate)| self.has_room(limit, rate, now))
+        {
+            return false;
         }
 
-        for (limit, service) in service_times {
+        for (limit, rate) in limited {
             self.busy_until
-                .insert(limit, self.next_start(limit, now) + service);
+                .insert(limit, self.next_start(limit, now) + service_time(rate));
         }
         true
     }
 
-    fn has_room(&self, limit: RateLimit, service: Span, now: Time) -> bool {
-        self.next_start(limit, now) + service <= now + service.max(BURST)
+    fn has_room(&self, limit: Bucket, rate: RateLimit, now: Time) -> bool {
+        let backlog = self.next_start(limit, now).since(now);
+        backlog.as_nanos() as f64 <= (rate.burst() - 1.0) * service_time(rate).as_nanos() as f64
     }
 
     /// When the server of a limit would begin a request that arrives now.
-    fn next_start(&self, limit: RateLimit, now: Time) -> Time {
+    fn next_start(&self, limit: Bucket, now: Time) -> Time {
         match self.busy_until.get(&limit) {
             Some(&busy_until) => busy_until.max(now),
             None => now,
@@ -206,7 +205,7 @@ impl Quota {
 }
 
 /// The time for one request at this rate.
-fn service_time(rate: Rate) -> Span {
+fn service_time(rate: RateLimit) -> Span {
     Span::from_nanos_f64(1e9 / rate.as_per_second())
 }
 
@@ -235,10 +234,24 @@ mod tests {
         assert!(quota.try_charge(KeyId(0), Write, at(1_000)));
     }
 
+    #[test]
+    fn a_burst_is_one_period_of_requests() {
+        for (limit, burst) in [
+            ("60/min", 60),
+            ("6/s", 6),
+            ("1800/5min", 1_800),
+            ("7/day", 7),
+        ] {
+            let mut quota = quota(&format!("writes = '{limit}'"));
+            let accepted = (0..2_000).take_while(|&key| quota.try_charge(KeyId(key), Write, at(0)));
+            assert_eq!(accepted.count(), burst, "{limit}");
+        }
+    }
+
     /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
     #[test]
     fn quotas_may_be_below_one_request_per_second() {
-        let mut quota = quota("requests = '30/min'");
+        let mut quota = quota("requests = '0.5/s'");
 
         assert!(quota.try_charge(KeyId(0), Write, at(0)));
         assert!(!quota.try_charge(KeyId(0), Write, at(1_999)));

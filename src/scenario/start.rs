@@ -7,11 +7,11 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{LocationIx, NamespaceIx, RateLimit, Span, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
 use edgelag_model::case::{Case, KeyMix, Namespace, Population, Resource, Stream};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_model::quota::{BURST, QuotaSpec};
+use edgelag_model::quota::QuotaSpec;
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
@@ -39,6 +39,9 @@ const RELAXATION_TIMES: f64 = 5.0;
 
 /// Closer to saturation, settling times explode, and the estimate of the load is too coarse for them.
 const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
+
+/// The load on a quota, as a multiple of its limit, that is assumed where only an upper bound is known.
+const LOAD_BELOW_BOUND: f64 = 1.1;
 
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
 pub(crate) const MAX_SETTLING_TIME: Span = Span::from_nanos(3_650 * 86_400 * 1_000_000_000);
@@ -172,11 +175,15 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Span {
         time += until_repair.min(time_to_rewrite(case, index));
     }
 
-    // The limit of a key starts unused. Whatever is shorter than a burst settles within it.
-    let per_key = namespace.quota.and_then(|quota| quota.writes_per_key);
-    let between_writes = per_key.map_or(0.0, |rate| 1.0 / rate.as_per_second());
-    if between_writes > BURST.as_secs_f64() {
-        time += Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
+    // The bucket of each key starts full.
+    if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
+        let between_writes = 1.0 / limit.as_per_second();
+        if between_writes > LAG_SETTLING_TIME.as_secs_f64() {
+            time += Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
+        }
+
+        let of_hottest = case.write_rate(index) * case.share_of_hottest_key(index, OpKind::Write);
+        time += time_to_drain(limit, (of_hottest * between_writes).min(LOAD_BELOW_BOUND));
     }
     time
 }
@@ -241,40 +248,39 @@ fn queue_settling_time(case: &Case) -> Span {
         .max(quota_settling_time(case))
 }
 
-/// The time until quotas have used up the burst that they allow at first. A load of ρ times the
-/// limit needs 1 / (ρ − 1) times the length of the burst.
+/// The time until the quotas that keys share have used up the burst that they allow at first.
 fn quota_settling_time(case: &Case) -> Span {
+    let mut longest = Span::ZERO;
+    for resource in case.resources() {
+        if let Resource::Quota(index, limit) = resource
+            && let Some(rate) = case.rate_limit(index, limit)
+        {
+            let namespace = &case.namespaces[index];
+            let reads = case.clients(index).map(Population::reads_per_second).sum();
+            let mut load = case.quota_load(index, limit, reads).busy / rate.burst();
+            if namespace.has_caches() || namespace.quota.is_some_and(|it| it.partitions > 1) {
+                load = load.min(LOAD_BELOW_BOUND);
+            }
+            longest = longest.max(time_to_drain(rate, load));
+        }
+    }
+    longest
+}
+
+/// The time in which `load` times the allowed rate empties a full bucket; zero if it never does.
+fn time_to_drain(limit: RateLimit, load: f64) -> Span {
     /// A smaller excess is taken for this one, or the wait would have no end.
     const MIN_EXCESS: f64 = 0.02;
-    /// The excess that is assumed where only an upper bound of the load is known.
-    const UNKNOWN_EXCESS: f64 = 0.1;
     /// Allows for chance.
     const HEADROOM: f64 = 1.5;
 
-    let mut longest: f64 = 0.0;
-    for resource in case.resources() {
-        let Resource::Quota(index, limit) = resource else {
-            continue;
-        };
-        let namespace = &case.namespaces[index];
-        let Some((quota, rate)) = namespace
-            .quota
-            .and_then(|it| Some((it, it.rate_of(limit)?)))
-        else {
-            continue;
-        };
-
-        let reads = case.clients(index).map(Population::reads_per_second).sum();
-        let load = case.quota_load(index, limit, reads);
-        let mut excess = load.busy / (load.service * rate.as_per_second()) - 1.0;
-        if quota.partitions > 1 || namespace.has_caches() {
-            excess = excess.min(UNKNOWN_EXCESS);
-        }
-        if excess > 0.0 {
-            longest = longest.max(load.service / excess.max(MIN_EXCESS));
-        }
+    // Just below the limit, chance alone empties it, with a probability of about e^(−2 (1 − ρ) burst).
+    let saved = limit.burst() - 1.0;
+    if (1.0 - load) * saved > RELAXATION_TIMES {
+        return Span::ZERO;
     }
-    Span::from_nanos_f64(HEADROOM * 1e9 * longest)
+    let requests = saved / (load - 1.0).abs().max(MIN_EXCESS);
+    Span::from_nanos_f64(HEADROOM * 1e9 * requests.min(saved * saved) / limit.as_per_second())
 }
 
 /// The time that queues get after the caches have filled. The load behind caches has only a lower

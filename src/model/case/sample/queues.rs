@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::dist::Dist;
 use edgelag_base::math::{hypot, ln, pow};
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rate, Span, StationIx, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, RateLimit, Span, StationIx, Time};
 
 use crate::cache::TtlFrom;
 use crate::case::needs::{Disturbance, Needs};
 use crate::case::{Case, Measure, Namespace, Population, Stat};
-use crate::quota::{BURST, PartitionLimit, QuotaRequest};
+use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::ReplicaLags;
 use crate::station::{ServerRole, ServiceKind, StationOwner, waiting_probability};
 use crate::workload::OpKind;
@@ -355,8 +355,9 @@ impl Case {
             requests += self.write_rate(index) * of_partition(OpKind::Write);
         }
 
-        let service =
-            self.size_of(Resource::Quota(index, limit)).servers / self.rate_of(index, limit);
+        let service = self
+            .rate_limit(index, limit)
+            .map_or(0.0, |it| it.burst() / it.as_per_second());
         Load {
             busy: requests * service,
             busy_in_incident: 0.0,
@@ -365,11 +366,9 @@ impl Case {
         }
     }
 
-    fn rate_of(&self, index: NamespaceIx, limit: PartitionLimit) -> f64 {
-        let rate = self.namespaces[index]
-            .quota
-            .and_then(|it| it.rate_of(limit));
-        rate.map_or(f64::INFINITY, Rate::as_per_second)
+    /// One of the limits of a namespace's quota, if it is set.
+    pub fn rate_limit(&self, index: NamespaceIx, limit: PartitionLimit) -> Option<RateLimit> {
+        self.namespaces[index].quota?.rate_of(limit)
     }
 
     fn size_of(&self, resource: Resource) -> Size {
@@ -386,13 +385,16 @@ impl Case {
             },
             // A quota rejects no more than one server for each request of a burst would.
             Resource::Quota(index, limit) => Size {
-                servers: (self.rate_of(index, limit) * BURST.as_secs_f64()).max(1.0),
+                servers: self
+                    .rate_limit(index, limit)
+                    .map_or(f64::INFINITY, RateLimit::burst),
                 places: Some(0),
             },
         }
     }
 
-    fn share_of_hottest_key(&self, index: NamespaceIx, kind: OpKind) -> f64 {
+    /// The largest share that one key has among the operations of any clients of a namespace.
+    pub fn share_of_hottest_key(&self, index: NamespaceIx, kind: OpKind) -> f64 {
         let usual = self.namespaces[index].catalogue.popularity();
         let share = |clients: &Population| {
             let own = clients.keys_for(kind).map(|keys| &keys.popularity);
