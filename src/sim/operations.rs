@@ -1,6 +1,7 @@
 //! What caches and replicas may know about the operations that they serve.
 
 use edgelag_base::{Span, Time, Version};
+use edgelag_model::cache::VersionName;
 use edgelag_model::case::TokenScope;
 use edgelag_model::workload::OpKind;
 
@@ -90,7 +91,7 @@ impl<'w> Operations<'w> {
 
     /// The version that a read of a flow names, if it does.
     #[inline]
-    pub(crate) fn named_version(&self, read: &Operation) -> Option<Version> {
+    pub(crate) fn named_version(&self, read: &Operation) -> Option<VersionName> {
         self.requests.of(read)?.step?.named_version
     }
 

@@ -12,7 +12,8 @@ use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, PopulationIx, RngStream, Time, Version};
+use edgelag_base::{LocationIx, PopulationIx, RngStream, Time};
+use edgelag_model::cache::VersionName;
 use edgelag_model::replication::Position;
 
 use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
@@ -276,8 +277,7 @@ pub(crate) struct PartOfStep {
     pub(crate) nth: u16,
     /// The random stream that all keys of the step share.
     pub(crate) shared_stream: RngStream,
-    /// If the read names its version: the oldest one with which a cache may answer.
-    pub(crate) named_version: Option<Version>,
+    pub(crate) named_version: Option<VersionName>,
 }
 
 impl PartOfStep {
@@ -306,7 +306,7 @@ pub(crate) struct PartOfChange {
 
 /// Identifies the writes of one flow. A flow that begins later has a greater number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
-pub(crate) struct ChangeNumber(u64);
+pub(crate) struct ChangeNumber(pub(crate) u64);
 
 impl ChangeNumber {
     /// The values with which a trial begins. They all belong together.

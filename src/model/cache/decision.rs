@@ -1,6 +1,6 @@
 //! The interface of a cache: what it would do with a request, and what can happen to it.
 
-use edgelag_base::{RngStream, Span, Time};
+use edgelag_base::{RngStream, Span, Time, Version};
 
 use super::snapshot::Snapshot;
 
@@ -14,6 +14,22 @@ pub enum Demand {
         /// When that entry's value was read from a replica.
         read_at: Time,
     },
+}
+
+/// A version in the name that a request asks for, as in `app.3f9c.js`.
+#[derive(Clone, Copy, Debug)]
+pub struct VersionName {
+    /// The oldest version that will do; [`Version::MAX`] if none has been written yet.
+    pub version: Version,
+    /// The number of the change that writes it, if the name comes from another key of that change.
+    pub change: Option<u64>,
+}
+
+impl VersionName {
+    pub(super) fn is_same(self, other: VersionName) -> bool {
+        (self.version == other.version && self.version != Version::MAX)
+            || (self.change == other.change && self.change.is_some())
+    }
 }
 
 /// How a cache handles a request. `F` identifies a fetch in progress.
@@ -121,6 +137,8 @@ pub struct Fill<F> {
     pub fetch: Option<F>,
     /// Its result, which may be a failure.
     pub snapshot: Snapshot,
+    /// The name that it asked for, if the result is too old for it. That is a "not found".
+    pub missing: Option<VersionName>,
     /// Whether any request is waiting for it.
     pub is_awaited: bool,
     /// Replaces the TTL of the tier.

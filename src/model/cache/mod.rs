@@ -18,7 +18,8 @@ mod ttl_cache;
 
 pub use capacity::{BoundedCache, Capacity, Limit};
 pub use decision::{
-    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, WarmStart,
+    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, VersionName,
+    WarmStart,
 };
 pub use eviction::{EvictionSpec, Object};
 pub use lifetimes::Lifetimes;

@@ -6,9 +6,11 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Freeing, KeyId, RngStream, Span, Time};
+use edgelag_base::{Freeing, KeyId, RngStream, Span, Time, Version};
 
-use super::decision::{Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input};
+use super::decision::{
+    Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, VersionName,
+};
 use super::entries::EntryTable;
 use super::fetches::Fetches;
 use super::rules::Rules;
@@ -27,6 +29,8 @@ pub struct Cache<F> {
     rules: Arc<Rules>,
     setup: Setup,
     entries: EntryTable,
+    /// The cached "not found" of versioned names, each with the older version that the store had.
+    missing: FxHashMap<KeyId, Vec<(VersionName, TierEntry)>>,
     fetches: Fetches<F>,
     /// Keeps slow fetches from storing outdated values: a result that was read from a replica before
     /// this time is not stored. A write-through sets the time of the write, and a purge that revokes
@@ -110,6 +114,46 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
+    /// What the cache does with a request for a versioned name. `is_sufficient` says whether a
+    /// version is the named one or a newer one.
+    pub fn decide_by_name(
+        &self,
+        key: KeyId,
+        name: VersionName,
+        is_sufficient: impl Fn(Version) -> bool,
+        now: Time,
+    ) -> Action<F> {
+        if let Some(entry) = self.missing_name(key, name, now) {
+            return Action::Serve(Hit {
+                snapshot: entry.snapshot,
+                freshness: Freshness::Fresh,
+            });
+        }
+
+        let action = self.decide(key, Demand::Any, now).action;
+        match action.hit() {
+            Some(hit) if is_sufficient(hit.snapshot.version) => action,
+            // A fetch in progress may be for another name.
+            _ => Action::Fetch { is_joinable: false },
+        }
+    }
+
+    /// The versioned names of a key for which the cache serves "not found" at `now`.
+    #[inline]
+    pub fn missing_names(
+        &self,
+        key: KeyId,
+        now: Time,
+    ) -> impl Iterator<Item = (VersionName, TierEntry)> {
+        let names = self.missing.get(&key).into_iter().flatten().copied();
+        names.filter(move |(_, entry)| now < entry.expires)
+    }
+
+    fn missing_name(&self, key: KeyId, name: VersionName, now: Time) -> Option<TierEntry> {
+        self.missing_names(key, now)
+            .find_map(|(other, entry)| other.is_same(name).then_some(entry))
+    }
+
     #[inline]
     fn action(&self, key: KeyId, hit: Option<Hit>) -> Action<F> {
         if let Some(hit) = hit
@@ -137,7 +181,11 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// The expiry that a response at `now` announces to the cache in front. A value without a usable
     /// entry has no time left.
-    pub fn expiry(&self, key: KeyId, now: Time) -> Time {
+    pub fn expiry(&self, key: KeyId, name: Option<VersionName>, now: Time) -> Time {
+        if let Some(entry) = name.and_then(|name| self.missing_name(key, name, now)) {
+            return entry.expires;
+        }
+
         let usable = self.decide(key, Demand::Any, now).usable();
         match usable.and(self.entries.get(key)) {
             Some(entry) => entry.expires.min(self.idle_at(key)),
@@ -165,13 +213,23 @@ impl<F: Copy + PartialEq> Cache<F> {
         let keys = by.purged_keys(written, key_count);
         let lookups_per_scan = self.entries.line_count() / LINES_PER_LOOKUP;
         if keys.len() == 1 || keys.len() < lookups_per_scan {
-            purged.extend(keys.filter(|&key| has_entry(key) || self.is_fetching(key)));
+            purged.extend(keys.filter(|&key| {
+                has_entry(key) || self.is_fetching(key) || self.missing.contains_key(&key)
+            }));
             return;
         }
 
         let tags = by.tag_count(key_count) as u32;
-        let only_fetching = self.fetches.keys().filter(|&key| !has_entry(key));
-        let known = self.entries.keys().chain(only_fetching);
+        let only_missing = self
+            .missing
+            .keys()
+            .copied()
+            .filter(|&key| !self.is_fetching(key));
+        let others = self.fetches.keys().chain(only_missing);
+        let known = self
+            .entries
+            .keys()
+            .chain(others.filter(|&key| !has_entry(key)));
         purged.extend(known.filter(|key| key.0 % tags == written.0 % tags));
     }
 
@@ -227,6 +285,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             rules,
             setup,
             entries: EntryTable::default(),
+            missing: FxHashMap::default(),
             fetches: Fetches::OneKey(None),
             outdated_before: FxHashMap::default(),
             idle_at: FxHashMap::default(),
@@ -242,6 +301,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             rules: _,
             setup,
             entries,
+            missing,
             fetches,
             outdated_before,
             idle_at,
@@ -249,6 +309,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         } = self;
 
         *setup = new_setup;
+        missing.clear();
         outdated_before.clear();
         idle_at.clear();
         timers.clear();
@@ -324,6 +385,11 @@ impl<F: Copy + PartialEq> Cache<F> {
         let mut change = Change::default();
         let is_current = self.end_fetch(key, fill);
         if is_current && fill.snapshot.failure.is_none() {
+            if let Some(name) = fill.missing {
+                self.store_missing(key, name, fill, now);
+                return change;
+            }
+
             change = self.store(key, fill.snapshot, fill.ttl, now);
             if self.rules.ttl_capped
                 && let Some(upstream_expiry) = fill.upstream_expiry
@@ -343,6 +409,36 @@ impl<F: Copy + PartialEq> Cache<F> {
             self.expire_by(key, initial);
         }
         change
+    }
+
+    /// Caches that the store doesn't have a versioned name yet. The key's entry has another name, and
+    /// stays.
+    #[cold]
+    fn store_missing(&mut self, key: KeyId, name: VersionName, fill: &Fill<F>, now: Time) {
+        let snapshot = Snapshot {
+            kept_by: None,
+            ..fill.snapshot
+        };
+        let not_found = Snapshot {
+            version: Version::NONE,
+            ..snapshot
+        };
+        let Some(mut expires) =
+            self.rules
+                .expiry(key, not_found, now, fill.ttl, self.setup.ttl_stream)
+        else {
+            return;
+        };
+        if self.rules.ttl_capped {
+            expires = expires.min(fill.upstream_expiry.unwrap_or(Time::NEVER));
+        }
+
+        self.setup.freeing.make_room(&mut self.missing, |_, names| {
+            names.iter().any(|(_, entry)| now < entry.expires)
+        });
+        let names = self.missing.entry(key).or_default();
+        names.retain(|(other, entry)| now < entry.expires && !other.is_same(name));
+        names.push((name, TierEntry { snapshot, expires }));
     }
 
     /// Unregisters a fetch. Returns false if a write or a purge has overtaken its result.
@@ -384,6 +480,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             *cutoff = snapshot.read_at.max(*cutoff);
         }
 
+        self.missing.remove(&key);
         self.touch(key, now);
         self.store(key, snapshot, ttl, now)
     }
@@ -483,8 +580,12 @@ impl<F: Copy + PartialEq> Cache<F> {
             self.outdated_before.insert(key, Time::NEVER);
         }
 
-        self.entries.get(key)?;
-        if self.rules.purge.soft {
+        let had_missing = self.missing_names(key, now).next().is_some();
+        self.missing.remove(&key);
+
+        if self.entries.get(key).is_none() {
+            had_missing.then_some(EntryChange::Removed)
+        } else if self.rules.purge.soft {
             self.expire_by(key, now);
             Some(EntryChange::Expired)
         } else {
@@ -499,7 +600,6 @@ impl<F: Copy + PartialEq> Cache<F> {
 mod tests {
     use super::*;
     use Freshness::{Expired, Fresh};
-    use edgelag_base::Version;
 
     const KEY: KeyId = KeyId(3);
 
@@ -539,6 +639,7 @@ mod tests {
         let fill = Fill {
             fetch: Some(fetch),
             snapshot,
+            missing: None,
             is_awaited: true,
             ttl: None,
             upstream_expiry: None,

@@ -44,7 +44,8 @@ pub(crate) struct StepSpec {
     /// as the files of the last deployment; 0 by default.
     pub(crate) keep: Option<Spanned<Span>>,
     /// Whether the read names the version that it requires, as `app.3f9c.js` or the id of a signing
-    /// key does. A cache with an older version then fetches anew. False by default.
+    /// key does. A cache with an older version then fetches anew. If the store lacks the version,
+    /// caches keep that "not found" like any other; see `negative`. False by default.
     pub(crate) by_version: Option<Spanned<bool>>,
 }
 

@@ -163,11 +163,11 @@ impl CacheHandler<'_, '_> {
     /// Tells a fetch when the entry that serves it expires.
     pub(super) fn announce_expiry(&mut self, cache: CacheId, front: FetchId) {
         let front = &mut self.shared.fetches[front];
-        front.upstream_expiry = Some(
-            self.tiers
-                .get(cache)
-                .expiry(front.lookup.key, self.context.now()),
-        );
+        front.upstream_expiry = Some(self.tiers.get(cache).expiry(
+            front.lookup.key,
+            front.lookup.name,
+            self.context.now(),
+        ));
     }
 
     /// Sends a cache's response to the cache in front of it.

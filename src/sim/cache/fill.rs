@@ -75,6 +75,9 @@ impl CacheHandler<'_, '_> {
         let fill = Fill {
             fetch: Some(id),
             snapshot,
+            missing: fetch.lookup.name.filter(|name| {
+                snapshot.failure.is_none() && !self.group.sees(key, snapshot.version, name.version)
+            }),
             is_awaited: fetch.waiters().any(|waiter| !self.is_probe(waiter)),
             ttl: self
                 .tiers
@@ -129,6 +132,7 @@ impl CacheHandler<'_, '_> {
         let fill = Fill {
             fetch: None,
             snapshot,
+            missing: None,
             is_awaited: true,
             ttl: None,
             upstream_expiry: None,
@@ -140,15 +144,13 @@ impl CacheHandler<'_, '_> {
     /// Gives the waiting requests an expired entry if they can use it, and otherwise the failure.
     #[cold]
     fn fail_fetch(&mut self, fetch: &Fetch, failure: Snapshot) {
-        let mut fallback = self.fallback(fetch);
+        let mut oldest = fetch.lookup.name.map(|name| name.version);
         if let FetchCause::MinVersion(op) = fetch.cause {
-            let read = self.operations.get(op);
-            let oldest = self
-                .operations
-                .required_version(read)
-                .max(self.operations.named_version(read));
-            fallback = fallback.filter(|expired| Some(expired.version) >= oldest);
+            oldest = oldest.max(self.operations.required_version(self.operations.get(op)));
         }
+        let fallback = self
+            .fallback(fetch)
+            .filter(|expired| Some(expired.version) >= oldest);
         let Some(expired) = fallback else {
             self.pass_to_all(fetch, failure);
             return;
@@ -241,16 +243,17 @@ impl CacheHandler<'_, '_> {
         snapshot: Snapshot,
         fetch: Option<RequestTrace>,
     ) {
+        let now = self.context.now();
         self.context.note(cache.namespace, key, || {
             let stored = Snapshot {
                 kept_by: None,
                 ..snapshot
             };
-            let entry = self
-                .tiers
-                .get(cache)
-                .entry(key)
-                .filter(|entry| entry.snapshot == stored);
+            let holder = self.tiers.get(cache);
+            let missing = holder.missing_names(key, now).map(|(_, entry)| entry);
+            let entry = missing
+                .chain(holder.entry(key))
+                .find(|entry| entry.snapshot == stored);
             StepKind::Filled {
                 trace_id: fetch,
                 tier: cache.tier,

@@ -18,7 +18,7 @@ mod write;
 use std::collections::VecDeque;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
-use edgelag_model::cache::{Change, Demand, Input, Snapshot};
+use edgelag_model::cache::{Change, Demand, Input, Snapshot, VersionName};
 use edgelag_model::case::Case;
 
 use crate::context::Context;
@@ -163,6 +163,7 @@ struct Lookup {
     key: KeyId,
     rng_stream: RngStream,
     demand: Demand,
+    name: Option<VersionName>,
     is_measured: bool,
     is_probe: bool,
     /// The edge TTL that the client has asked for.

@@ -23,42 +23,27 @@ impl CacheHandler<'_, '_> {
             .tiers
             .first(read.location, read.sub_cache)
             .expect("the namespace has caches");
-        if read.request_id.is_none() || !self.divert_for_version(op, cache) {
+        if read.request_id.is_none() || !self.divert_for_token(op, cache) {
             self.look_up(cache, Waiter::Read(op));
         }
     }
 
-    /// Sends a read to the replicas if its cache lacks the version that it names or that its session
-    /// token requires. Returns whether it did.
-    fn divert_for_version(&mut self, op: OpId, cache: CacheId) -> bool {
-        let read = self.operations.get(op);
-        let key = read.key;
-        let named = self.operations.named_version(read);
-        let required = self.operations.required_version(read);
-        if named.is_none() && required.is_none() {
+    /// Sends a read to the replicas if its cache lacks the version that its session token requires.
+    /// Returns whether it did.
+    fn divert_for_token(&mut self, op: OpId, cache: CacheId) -> bool {
+        let Some(required) = self.operations.required_version(self.operations.get(op)) else {
             return false;
-        }
+        };
 
-        // To a cache, a version with a name of its own is another object.
-        let decision = self
-            .tiers
-            .get(cache)
-            .decide(key, Demand::Any, self.context.now());
-        let held = decision
-            .action
-            .hit()
-            .map(|hit| hit.snapshot.version)
-            .filter(|&held| named.is_none_or(|named| self.group.sees(key, held, named)));
-
-        match held {
-            Some(held) if required.is_none_or(|required| held >= required) => return false,
+        let lookup = self.lookup_of(Waiter::Read(op));
+        match self.decide(cache, lookup).hit() {
+            Some(hit) if hit.snapshot.version >= required => return false,
             // The entry is good enough for other users, so it stays.
             Some(_) => self
                 .effects
                 .emit(Effect::ReadReplicas(self.operations.replica_read(op))),
             None => {
-                self.apply(cache, key, Input::Request);
-                let lookup = self.lookup_of(Waiter::Read(op));
+                self.apply(cache, lookup.key, Input::Request);
                 let fetch = self.begin_fetch(cache, lookup, FetchCause::MinVersion(op), false);
                 self.effects.emit(Effect::ReadReplicas(ReplicaRead {
                     on_behalf_of: Some(op),
@@ -80,6 +65,7 @@ impl CacheHandler<'_, '_> {
                     key: probe.key,
                     rng_stream: probe.rng_stream,
                     demand: Demand::Any,
+                    name: None,
                     is_measured: false,
                     is_probe: true,
                     ttl: None,
@@ -91,10 +77,24 @@ impl CacheHandler<'_, '_> {
                     key: read.key,
                     rng_stream: read.rng_stream,
                     demand: Demand::Any,
+                    name: self.operations.named_version(read),
                     is_measured: read.client.measured,
                     is_probe: false,
                     ttl: self.operations.fetch_ttl(read),
                 }
+            }
+        }
+    }
+
+    #[inline(always)]
+    fn decide(&self, cache: CacheId, lookup: Lookup) -> Action<FetchId> {
+        let cache = self.tiers.get(cache);
+        let now = self.context.now();
+        match lookup.name {
+            None => cache.decide(lookup.key, lookup.demand, now).action,
+            Some(name) => {
+                let is_sufficient = |held| self.group.sees(lookup.key, held, name.version);
+                cache.decide_by_name(lookup.key, name, is_sufficient, now)
             }
         }
     }
@@ -104,11 +104,7 @@ impl CacheHandler<'_, '_> {
     pub(super) fn look_up(&mut self, cache: CacheId, waiter: Waiter) {
         let lookup = self.lookup_of(waiter);
         let key = lookup.key;
-        let action = self
-            .tiers
-            .get(cache)
-            .decide(key, lookup.demand, self.context.now())
-            .action;
+        let action = self.decide(cache, lookup);
 
         if !lookup.is_probe {
             self.apply(cache, key, Input::Request);
@@ -155,6 +151,7 @@ impl CacheHandler<'_, '_> {
     fn refresh(&mut self, cache: CacheId, waiter: Waiter, hit: Hit) {
         let mut lookup = self.lookup_of(waiter);
         lookup.rng_stream = Purpose::Refresh.of(lookup.rng_stream);
+        lookup.name = None;
         // Behind the first tier, a fetch is a refresh only if the cache in front refreshes.
         if let Waiter::Read(_) = waiter {
             lookup.demand = Demand::Refresh {

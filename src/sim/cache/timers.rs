@@ -49,6 +49,7 @@ impl CacheHandler<'_, '_> {
             rng_stream: Purpose::Refresh.of(poll_stream),
             demand,
             is_measured,
+            name: None,
             is_probe: false,
             ttl: None,
         };

@@ -7,6 +7,7 @@
 use rand::RngExt;
 
 use edgelag_base::{FlowIx, Span, Version};
+use edgelag_model::cache::VersionName;
 use edgelag_model::case::{Break, Flow, FlowStep};
 use edgelag_model::workload::OpKind;
 
@@ -15,7 +16,7 @@ use crate::client::arrivals::OperationSampler;
 use crate::client::retries::backoff;
 use crate::effect::Effect;
 use crate::event::{ClientEvent, ClosedLoopId, FlowId};
-use crate::flow::checker::{FlowChecker, Found};
+use crate::flow::checker::{FlowChecker, Found, Wanted};
 use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
 use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
@@ -163,19 +164,28 @@ impl<'a> ClientHandler<'_, 'a> {
         }
     }
 
-    /// The oldest version with which a cache may answer a read that names its version.
-    fn named_version(&self, running: &RunningFlow, step: &FlowStep, nth: u16) -> Option<Version> {
+    /// The version that a read names, if it does.
+    fn named_version(
+        &self,
+        running: &RunningFlow,
+        step: &FlowStep,
+        nth: u16,
+    ) -> Option<VersionName> {
         if !step.requirement?.by_version {
             return None;
         }
 
         let wanted = self.checker().wanted(running, usize::from(nth))?;
-        // No cache holds a version that was not written yet.
-        Some(
-            self.checker()
+        Some(VersionName {
+            version: self
+                .checker()
                 .oldest_sufficient(wanted)
                 .unwrap_or(Version::MAX),
-        )
+            change: match wanted {
+                Wanted::Version(_) => None,
+                Wanted::Change(_, change) => Some(change.0),
+            },
+        })
     }
 
     fn schedule_attempt(&mut self, id: FlowId, attempt: Attempt) {

@@ -129,21 +129,21 @@ impl Observers {
         if !followed_writes.knows(key) {
             return;
         }
-        let decision =
-            view.tiers[cache.namespace]
-                .get(cache)
-                .decide(key, Demand::Any, view.context.now());
-        let Some(held) = decision.usable() else {
-            return;
-        };
+        let now = view.context.now();
+        let holder = view.tiers[cache.namespace].get(cache);
+        let missing = holder
+            .missing_names(key, now)
+            .map(|(_, entry)| entry.snapshot);
 
         let group = &view.groups[cache.namespace];
-        followed_writes.reopen(key, held.version, group);
-        followed_writes.for_each_missing(key, held.version, group, |location, reader| {
-            if is_served(location) {
-                reader.settled = false;
-            }
-        });
+        for held in missing.chain(holder.decide(key, Demand::Any, now).usable()) {
+            followed_writes.reopen(key, held.version, group);
+            followed_writes.for_each_missing(key, held.version, group, |location, reader| {
+                if is_served(location) {
+                    reader.settled = false;
+                }
+            });
+        }
     }
 
     /// Schedules checks of the locations that may now serve another version of a key.

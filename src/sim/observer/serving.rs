@@ -286,6 +286,13 @@ impl<'w> Inspection<'w> {
                     content.falls_back_to_old |= is_old;
                 }
             }
+
+            for (_, entry) in cache.missing_names(self.key, self.now) {
+                if self.is_old(entry.snapshot.version) {
+                    content.answers_old = true;
+                    content.next_expiry = content.next_expiry.min(entry.expires);
+                }
+            }
         }
         content
     }

@@ -39,11 +39,7 @@ fn detours_of(case: &Case, clients: &Population) -> Vec<Detour> {
     let namespace = &case.namespaces[clients.namespace];
     let mut detours = Vec::new();
 
-    let names_version = clients
-        .step
-        .and_then(|step| case.flows[step.flow].steps[step.index].requirement)
-        .is_some_and(|requirement| requirement.by_version);
-    if (clients.token.is_some() || names_version) && namespace.tiers().count() > 1 {
+    if clients.token.is_some() && namespace.tiers().count() > 1 {
         detours.push(Detour::PastLaterTiers);
     }
 

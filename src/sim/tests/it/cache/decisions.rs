@@ -94,6 +94,7 @@ impl Walk<'_> {
         Fill {
             fetch: Some(fetch),
             snapshot,
+            missing: None,
             is_awaited: self.rng.random(),
             ttl: None,
             upstream_expiry: None,
