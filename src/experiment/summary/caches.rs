@@ -107,15 +107,14 @@ pub(super) fn add_capacity(
 
     let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
     table.add_share(Measure::rate(OpKind::Read, MetricName::ByteHitRatio), &hits);
-    if !case.measures_cache_contents() {
-        return;
-    }
 
-    let evictions = per_trial(&caches, |cache| cache.evictions);
-    table.add_per_second(
-        Measure::of_all_ops(MetricName::Evictions, Stat::Rate),
-        &evictions,
-    );
+    if case.measures_evictions() {
+        let evictions = per_trial(&caches, |cache| cache.evictions);
+        table.add_per_second(
+            Measure::of_all_ops(MetricName::Evictions, Stat::Rate),
+            &evictions,
+        );
+    }
 
     let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
     table.add_mean(

@@ -273,7 +273,7 @@ fn missing_feature(
             edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
-        Prerequisite::FilledCaches if !case.measures_cache_contents() => {
+        Prerequisite::FilledCaches if !case.measures_evictions() => {
             (false, "a sample that is too short to fill its caches")
         }
         Prerequisite::BoundedCaches | Prerequisite::FilledCaches => (

@@ -2,7 +2,7 @@
 //! namespace, or to a site, where all namespaces share it. Each namespace stores its own entries.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx};
-use edgelag_model::cache::{BoundedCache, EntryChange, Input, Object, Tier};
+use edgelag_model::cache::{BoundedCache, Demand, EntryChange, Input, Object, Tier};
 use edgelag_model::case::{CacheGroup, Case, LimitedCaches, Namespace};
 
 use super::tiers::served_location;
@@ -180,16 +180,20 @@ fn same_cache_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId
         return cache;
     }
 
-    let spec = &case.namespaces[namespace];
     let host = cache.host(&case.namespaces[cache.namespace]);
-    let location = CacheGroup::at(spec, cache.tier, host)
-        .and_then(|caches| served_location(spec, caches))
-        .expect("a cache with entries serves somebody");
+    let location = served_by(&case.namespaces[namespace], cache.tier, host);
     CacheId {
         namespace,
         location,
         ..cache
     }
+}
+
+/// The location by which a [`CacheId`] names the caches of a tier at `host`.
+fn served_by(spec: &Namespace, tier: Tier, host: LocationIx) -> LocationIx {
+    CacheGroup::at(spec, tier, host)
+        .and_then(|caches| served_location(spec, caches))
+        .expect("a cache with entries serves somebody")
 }
 
 impl Caches<'_> {
@@ -213,27 +217,47 @@ impl Caches<'_> {
         }
     }
 
-    /// Counts the remaining entries of the caches, and removes the caches. Called at the end of a
-    /// trial, or after the reads of a group of locations.
+    /// Counts the entries that the caches can still serve, and removes the caches. Called at the end
+    /// of a trial, or after the reads of a group of locations.
     pub(crate) fn count_contents(&mut self, trial: &Trial, meters: &mut [Meter]) {
         let Some(bounded_caches) = self.shared.bounded.take() else {
             return;
         };
 
         let owners = std::iter::once(&bounded_caches.shared).chain(&bounded_caches.own);
-        let tiers = [Tier::Edge as usize, Tier::Upper as usize];
-        for (tier, locations) in owners.flat_map(|owner| tiers.map(|tier| (tier, &owner[tier]))) {
-            for (position, caches) in locations.iter().enumerate() {
-                let at = LocationIx::from_position(position);
-                for object in caches.iter().flat_map(BoundedCache::objects) {
-                    let bytes = trial.sizes[object.namespace()].get(object.key()).as_u64();
-                    // The contents belong to one instant, so time has no weight.
-                    let weight = trial.key_weight(object.namespace(), object.key());
-                    let tally = meters[object.namespace()].tally.bounded_cache(tier, at);
-                    tally.entries += weight;
-                    tally.bytes += weighted(bytes, weight);
+        for (owner, tier) in owners.flat_map(|owner| [(owner, Tier::Edge), (owner, Tier::Upper)]) {
+            for (position, caches) in owner[tier as usize].iter().enumerate() {
+                let host = LocationIx::from_position(position);
+                for (sub_cache, cache) in (0..).zip(caches) {
+                    for object in cache.objects() {
+                        let namespace = object.namespace();
+                        let id = CacheId {
+                            namespace,
+                            tier,
+                            location: served_by(&trial.case.namespaces[namespace], tier, host),
+                            sub_cache,
+                        };
+                        self.count_if_live(trial, id, object.key(), &mut meters[id.namespace]);
+                    }
                 }
             }
         }
+    }
+
+    fn count_if_live(&self, trial: &Trial, id: CacheId, key: KeyId, meter: &mut Meter) {
+        let end = trial.traffic_until(trial.case.duration);
+        let decision = self.tiers[id.namespace]
+            .get(id)
+            .decide(key, Demand::Any, end);
+        if decision.usable().is_none() {
+            return;
+        }
+
+        // The contents belong to one instant, so time has no weight.
+        let weight = trial.key_weight(id.namespace, key);
+        let host = id.host(&trial.case.namespaces[id.namespace]);
+        let tally = meter.tally.bounded_cache(id.tier as usize, host);
+        tally.entries += weight;
+        tally.bytes += weighted(trial.sizes[id.namespace].get(key).as_u64(), weight);
     }
 }

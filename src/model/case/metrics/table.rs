@@ -653,15 +653,15 @@ metrics! {
 
     CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
         .labeled("cache entries")
-        .means("Entries in edge caches at the end of a trial")
-        .requires(FilledCaches)
+        .means("Entries that edge caches can still serve at the end of a trial")
+        .requires(BoundedCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
         .labeled("cache size")
-        .means("Bytes in edge caches at the end of a trial")
-        .requires(FilledCaches)
+        .means("Bytes that edge caches can still serve at the end of a trial")
+        .requires(BoundedCaches)
         .tested_by(AnyTraffic)
         .counts_traffic(),
 

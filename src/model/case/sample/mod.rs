@@ -186,8 +186,8 @@ impl SampledPeriod {
 }
 
 impl Case {
-    /// Whether trials measure the evictions and the contents of limited caches.
-    pub fn measures_cache_contents(&self) -> bool {
+    /// Whether trials measure the evictions of limited caches.
+    pub fn measures_evictions(&self) -> bool {
         let sample = self.sample.as_ref();
         sample.is_none_or(|sample| sample.fills_caches)
     }
