@@ -9,7 +9,7 @@ use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 
 use super::{Case, Population, Selection};
 use crate::conflicts::Retries;
-use crate::workload::OpKind;
+use crate::workload::{HomeKeys, OpKind};
 
 /// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
 /// row. A flow whose steps write several keys of its item is a *change*.
@@ -167,7 +167,11 @@ impl Population {
     /// Whether the keys that they use depend on their location.
     pub fn has_home_keys(&self) -> bool {
         let mut choices = self.read_keys.iter().chain(&self.write_keys);
-        choices.any(|keys| keys.home.is_some())
+        choices.any(|keys| {
+            keys.home
+                .as_ref()
+                .is_some_and(HomeKeys::depends_on_location)
+        })
     }
 }
 

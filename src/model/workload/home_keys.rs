@@ -113,6 +113,26 @@ impl HomeKeys {
         })
     }
 
+    /// Whether an operation's key depends on its location.
+    pub fn depends_on_location(&self) -> bool {
+        self.at_home > Probability::ZERO
+    }
+
+    /// The same homes, for clients who use the keys of all locations alike.
+    ///
+    /// # Errors
+    /// The popularity is invalid for the keys of some location.
+    pub fn for_visitors(&self, popularity: PopularitySpec) -> Result<HomeKeys, Problem> {
+        let mut keys = HomeKeys {
+            at_home: Probability::ZERO,
+            ..self.clone()
+        };
+        for block in &mut keys.blocks {
+            block.popularity = popularity.for_key_count(block.popularity.count())?;
+        }
+        Ok(keys)
+    }
+
     /// Draws the key of an operation that begins at this location at `now`.
     pub fn sample(&self, location: LocationIx, now: Time, rng: &mut Rng) -> KeyId {
         let block = if let Some(home) = self.block_at(location)

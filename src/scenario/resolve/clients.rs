@@ -13,7 +13,7 @@ use edgelag_model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 use crate::check::clients::check_client_timeouts;
 use crate::check::names::find_namespace;
 use crate::check::steps::check_steps;
-use crate::resolve::flows::ClientDrafts;
+use crate::resolve::flows::{ClientDrafts, origin};
 use crate::resolve::locations::LocationTable;
 use crate::resolve::split::Split;
 use crate::resolve::traces::CaseTraces;
@@ -246,6 +246,55 @@ pub(super) fn set_client_keys(
         ) {
             Ok(resolved) => clients.write_keys = Some(Arc::new(resolved)),
             Err(problem) => errors.push(Diagnostic::from_problem(problem, keys.span())),
+        }
+    }
+}
+
+/// If some clients give the keys of a namespace homes, lets the popularity of all others apply
+/// within each home, too. Otherwise all their hot keys would be at home in the first location.
+pub(super) fn share_homes(
+    file: &ScenarioFile,
+    namespaces: &[Namespace],
+    populations: &mut [Population],
+    errors: &mut Vec<Diagnostic>,
+) {
+    let mut homes = BTreeMap::new();
+    for clients in &*populations {
+        let mut choices = clients.read_keys.iter().chain(&clients.write_keys);
+        if let Some(home) = choices.find_map(|keys| keys.home.as_ref()) {
+            homes
+                .entry(origin(file, clients.namespace))
+                .or_insert_with(|| home.clone());
+        }
+    }
+
+    for (name, clients) in file.client.keys().zip(populations) {
+        let usual = namespaces[clients.namespace].catalogue.popularity();
+        let home = match homes.get(&origin(file, clients.namespace)) {
+            Some(home) if clients.trace.is_none() => home,
+            _ => continue,
+        };
+
+        for keys in [&mut clients.read_keys, &mut clients.write_keys] {
+            let popularity = match keys {
+                Some(own) if own.home.is_some() || own.order.is_some() => continue,
+                Some(own) => own.popularity.clone(),
+                None => usual.clone(),
+            };
+            if popularity.spec() == PopularitySpec::Uniform {
+                continue;
+            }
+
+            match home.for_visitors(popularity.spec()) {
+                Ok(home) => {
+                    *keys = Some(Arc::new(PopulationKeys {
+                        popularity,
+                        order: None,
+                        home: Some(home),
+                    }));
+                }
+                Err(problem) => errors.push(Diagnostic::from_problem(problem, name.span())),
+            }
         }
     }
 }

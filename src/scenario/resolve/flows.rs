@@ -108,7 +108,7 @@ fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
 }
 
 /// The namespace in which the versions of this one arise. A cycle of sources is reported elsewhere.
-fn origin(file: &ScenarioFile, namespace: NamespaceIx) -> NamespaceIx {
+pub(super) fn origin(file: &ScenarioFile, namespace: NamespaceIx) -> NamespaceIx {
     original_source(file, namespace).unwrap_or(namespace)
 }
 

@@ -53,7 +53,7 @@ use crate::resolve::change_streams::{
     check_change_count, check_change_streams, check_receiver_count, rebuild_change_populations,
 };
 use crate::resolve::checked_traces::TraceCache;
-use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps};
+use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps, share_homes};
 use crate::resolve::faults::FaultDrafts;
 use crate::resolve::flows::ClientDrafts;
 use crate::resolve::goals::set_goals;
@@ -323,6 +323,9 @@ impl<'f> CaseDraft<'f> {
             flows,
         } = self.clients;
         set_client_keys(file, &namespaces, &mut populations, &mut errors);
+        if errors.is_empty() {
+            share_homes(file, &namespaces, &mut populations, &mut errors);
+        }
         Diagnostics::check(errors)?;
 
         for flow in &flows {

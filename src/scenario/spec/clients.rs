@@ -241,8 +241,8 @@ pub(crate) struct ClientKeysSpec {
     /// For keys that belong to users, such as preferences. Each key gets a home location, and this
     /// is the share of the operations at each location that use a key whose home is there. The
     /// other operations use any key. Each location is the home of keys in proportion to its
-    /// operations, and `popularity` applies among the keys of a location. By default, all locations
-    /// use the same keys.
+    /// operations, and `popularity` applies among the keys of a location, also for other clients. By
+    /// default, all locations use the same keys.
     pub(crate) at_home: Option<Probability>,
 }
 
