@@ -5,7 +5,7 @@
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::cache::Snapshot;
-use edgelag_model::replication::{Applied, Position};
+use edgelag_model::replication::{Applied, Position, StrongRead};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
 use crate::oracle::AnswerSource;
@@ -59,8 +59,8 @@ pub(crate) struct ReplicaRead {
     pub(crate) measured_at: Option<LocationIx>,
     /// The client read whose session token applies, if it has one.
     pub(crate) on_behalf_of: Option<OpId>,
-    /// Whether it goes to the leader, whichever replica the policy would choose.
-    pub(crate) to_leader: bool,
+    /// Where it goes instead of to the replicas that the policy would choose.
+    pub(crate) strong: Option<StrongRead>,
 }
 
 /// The version that a fetch has delivered to the requests that waited for it. Until then, nobody knew

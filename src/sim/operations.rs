@@ -3,6 +3,7 @@
 use edgelag_base::{Span, Time, Version};
 use edgelag_model::cache::VersionName;
 use edgelag_model::case::TokenScope;
+use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
 use crate::effect::ReplicaRead;
@@ -63,7 +64,7 @@ impl<'w> Operations<'w> {
             request: read.request().thinned(self.thinning(read)),
             measured_at: read.client.measured.then_some(read.location),
             on_behalf_of: Some(id),
-            to_leader: false,
+            strong: None,
         }
     }
 
@@ -95,13 +96,17 @@ impl<'w> Operations<'w> {
         self.requests.of(read)?.step?.named_version
     }
 
-    /// Whether the user of a read is within `primary_after_write` of a write.
+    /// Where a read goes if it is the fallback of a step, or within `primary_after_write` of a write.
     #[inline]
-    pub(crate) fn follows_recent_write(&self, read: &Operation, now: Time) -> bool {
-        match (self.users, self.user(read)) {
-            (Some(users), Some(user)) => users.reads_from_primary(user, now),
-            _ => false,
+    pub(crate) fn strong_read(&self, read: &Operation, now: Time) -> Option<StrongRead> {
+        let record = self.requests.of(read)?;
+        if let Some(fallback) = record.step.and_then(|step| step.fallback) {
+            return Some(fallback);
         }
+
+        self.users?
+            .reads_from_primary(record.user?, now)
+            .then_some(StrongRead::Primary)
     }
 
     #[inline]

@@ -14,7 +14,7 @@ use slab::Slab;
 
 use edgelag_base::{LocationIx, PopulationIx, RngStream, Time};
 use edgelag_model::cache::VersionName;
-use edgelag_model::replication::Position;
+use edgelag_model::replication::{Position, StrongRead};
 
 use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
 use crate::oracle::ClientId;
@@ -277,6 +277,8 @@ pub(crate) struct PartOfStep {
     pub(crate) nth: u16,
     /// The random stream that all keys of the step share.
     pub(crate) shared_stream: RngStream,
+    /// Where it goes, if it is the last resort of its step.
+    pub(crate) fallback: Option<StrongRead>,
     pub(crate) named_version: Option<VersionName>,
 }
 

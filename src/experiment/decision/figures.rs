@@ -768,7 +768,7 @@ impl Figures<'_> {
             _ if !has_row(Figure::FlowFailures) && !has_row(Figure::FLOW_P50) => {
                 Missing::NotSimulated
             }
-            MetricName::FlowChanges => Missing::NotSimulated,
+            MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,
             MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
             MetricName::FlowRetries | MetricName::FlowTime => Missing::NoAnswers,
             _ if !has_row(figure) => Missing::Untested(Lack::Provocation),

@@ -94,6 +94,13 @@ impl<'a> FlowTrials<'a> {
         if self.flow.has_retries() {
             add_retries(&mut table, &self.tallies);
         }
+        if self.flow.has_fallback() {
+            let counts = per_trial(&self.tallies, |it| (it.fallbacks, it.outcomes().count()));
+            table.add_share(
+                Measure::of_all_ops(MetricName::FlowFallbacks, Stat::Rate),
+                &counts,
+            );
+        }
         if let Some(changes) = &self.changes {
             table.add_per_second(Measure::FLOW_CHANGES, changes);
         }

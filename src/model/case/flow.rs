@@ -9,6 +9,7 @@ use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
 
 use super::{Case, Population, Selection};
 use crate::conflicts::Retries;
+use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
 
 /// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
@@ -57,6 +58,8 @@ pub struct FlowStep {
     pub key_name: Option<String>,
     /// How it is repeated if it fails or finds too old a version; not at all if `None`.
     pub retries: Option<Retries>,
+    /// Where a read goes that still misses after its retries; nowhere if `None`.
+    pub fallback: Option<StrongRead>,
     /// The version that a read must find; any if `None`.
     pub requirement: Option<Requirement>,
 }
@@ -149,6 +152,11 @@ impl Flow {
     /// Whether any of its steps can be repeated.
     pub fn has_retries(&self) -> bool {
         self.steps.iter().any(|step| step.retries.is_some())
+    }
+
+    /// Whether any of its reads has a fallback.
+    pub fn has_fallback(&self) -> bool {
+        self.steps.iter().any(|step| step.fallback.is_some())
     }
 
     /// The greatest number of keys that one of its steps requests.

@@ -5,12 +5,12 @@
 
 use edgelag_base::{LocationIx, NamespaceIx, Span};
 
-use super::{Break, Case, Flow, Measure, MetricName, Namespace, Stat};
+use super::{Break, Case, Flow, FlowStep, Measure, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
 use crate::network::Leg;
-use crate::replication::CatchUp;
+use crate::replication::{CatchUp, StrongRead};
 use crate::retransmission::{RETRANSMISSION_TIMEOUT, resumes_after};
 use crate::station::{ServerRole, ServiceKind};
 
@@ -65,7 +65,9 @@ impl Case {
             let may_be_gone = requirement.keep.is_some() && is_asked(Break::TooNew);
             let may_be_old = if flow.requires_own_write(position) {
                 let has_token = self.populations[step.population].token.is_some();
-                is_asked(Break::ReadYourWrites) && !self.sees_own_writes(step.namespace, has_token)
+                is_asked(Break::ReadYourWrites)
+                    && !self.sees_own_writes(step.namespace, has_token)
+                    && !self.has_fresh_fallback(step)
             } else {
                 is_asked(Break::TooOld) && self.compared_keys(flow, position).is_some()
             };
@@ -93,6 +95,20 @@ impl Case {
 
     fn sees_own_writes(&self, index: NamespaceIx, has_token: bool) -> bool {
         self.is_never_stale(index) || (has_token && self.keeps_tokens(&self.namespaces[index]))
+    }
+
+    /// Whether the fallback of a step sees all writes that committed before it began.
+    fn has_fresh_fallback(&self, step: &FlowStep) -> bool {
+        let namespace = &self.namespaces[step.namespace];
+        let is_fresh = match step.fallback {
+            None => false,
+            // A replaced leader may not know it.
+            Some(StrongRead::Primary) => {
+                !namespace.has_faults || namespace.policy.election().is_none()
+            }
+            Some(StrongRead::Quorum) => namespace.policy.majority_reads_are_fresh(),
+        };
+        is_fresh && namespace.change_stream.is_none() && self.keeps_all_writes(namespace)
     }
 
     fn keeps_tokens(&self, namespace: &Namespace) -> bool {

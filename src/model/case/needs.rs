@@ -181,7 +181,7 @@ impl Needs {
         if flows
             .iter()
             .flat_map(|it| &it.steps)
-            .any(|it| it.retries.is_some())
+            .any(|it| it.retries.is_some() || it.fallback.is_some())
         {
             needs.disturb(Feedback, "retries");
         }

@@ -42,10 +42,11 @@ pub struct Retries {
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Span,
-    /// Whether each wait is random, uniform between 0 and twice as long; default true. Without
-    /// jitter, operations that fail together are also repeated together.
-    #[serde(default = "defaults::yes")]
-    pub jitter: bool,
+    /// By how much each wait varies, uniformly in both directions: `"60%"` turns 125 ms into 50 to
+    /// 200 ms. `true`, the default, is 100%. Without jitter, operations that fail together are also
+    /// repeated together.
+    #[serde(default = "Jitter::full")]
+    pub jitter: Jitter,
     /// Retry budget of the clients at one location, as a share of the operations they begin;
     /// default unlimited. A token bucket also allows bursts of up to 10 retries, as in Finagle and
     /// gRPC.
@@ -81,6 +82,34 @@ impl Retries {
             Growth::Exponential => exp2(f64::from(earlier_retries.min(100))),
         };
         (self.backoff.as_nanos() as f64 * growth).min(self.longest.as_nanos() as f64)
+    }
+}
+
+/// By how much the waits between attempts vary.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(
+    untagged,
+    expecting = "expected true, false, or a share such as \"50%\""
+)]
+#[schemars(inline)]
+pub enum Jitter {
+    /// By up to 100%, or not at all.
+    Switch(bool),
+    /// By up to this share.
+    Share(Probability),
+}
+
+impl Jitter {
+    fn full() -> Jitter {
+        Jitter::Switch(true)
+    }
+
+    /// The largest difference from the mean wait, as a share of it; 0 to 1.
+    pub fn share(self) -> f64 {
+        match self {
+            Jitter::Switch(is_on) => f64::from(is_on),
+            Jitter::Share(share) => share.as_f64(),
+        }
     }
 }
 

@@ -1,6 +1,8 @@
 //! Who sends a request to the replicas, and where a policy sends it.
 
 use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use edgelag_base::{LocationIx, ReplicaIx, RngStream};
 
@@ -17,6 +19,16 @@ pub struct Asker {
     pub(super) target: Target,
 }
 
+/// Where a read goes that needs a fresher version than usual. It passes all caches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum StrongRead {
+    /// To the primary or leader.
+    Primary,
+    /// To a majority of the key's replicas in all regions, as with QUORUM in Cassandra.
+    Quorum,
+}
+
 /// Which replica an asker turns to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Target {
@@ -24,6 +36,8 @@ pub(super) enum Target {
     Usual,
     /// The leader, also if another replica has become the leader since.
     Leader,
+    /// A majority of the key's replicas, through the usual coordinator.
+    Majority,
     /// The one to which the request was sent on. It does not pass the request on again.
     Fixed,
 }

@@ -28,6 +28,8 @@ pub(super) enum Asked {
         pool: ReplicaPool,
         selection: Selection,
         hedge: Option<HedgeAfter>,
+        /// At least this many replicas have a committed write.
+        write_quorum: u16,
     },
     /// A custom policy decides for each read.
     Custom(Custom),
@@ -72,7 +74,7 @@ impl FirstOf {
                 pool, selection, ..
             } => {
                 pool.select(*selection, read, placement, ask);
-                selection.needed
+                pool.needed(*selection, read)
             }
             Asked::Custom(custom) => custom.read_quorum(read, placement).for_each(ask),
         }
@@ -85,6 +87,7 @@ impl FirstOf {
                 pool,
                 selection,
                 hedge,
+                ..
             } => pool.candidates(*selection, hedge.is_some(), read, placement),
             Asked::Custom(custom) => custom.candidates(read, placement),
         }

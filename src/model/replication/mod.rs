@@ -63,7 +63,7 @@ mod store_repair;
 mod stores;
 
 pub use access::{ReadJoins, ReplicaAccess};
-pub use asker::Asker;
+pub use asker::{Asker, StrongRead};
 pub use bounds::Bounds;
 pub use candidates::Candidates;
 pub use catch_up::CatchUp;

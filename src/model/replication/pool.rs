@@ -4,12 +4,13 @@ use rand::RngExt;
 
 use edgelag_base::{KeyId, ReplicaIx};
 
+use super::asker::Target;
 use super::candidates::Candidates;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::placement::Placement;
 use super::quorum::regions::Regions;
-use super::quorum::spec::ReadsTo;
+use super::quorum::spec::{ReadsTo, majority};
 use super::replica_set::ReplicaSet;
 use super::sampling::SelectionSampler;
 
@@ -83,7 +84,16 @@ impl ReplicaPool {
     #[inline]
     fn region_of(&self, read: &Exchange, placement: &Placement) -> Option<ReplicaSet> {
         let regions = self.regions.as_ref()?;
-        Some(regions.local_region(read, placement))
+        (read.target != Target::Majority).then(|| regions.local_region(read, placement))
+    }
+
+    /// The number of responses that a read waits for.
+    #[inline]
+    pub(super) fn needed(&self, selection: Selection, read: &Exchange) -> u16 {
+        match read.target {
+            Target::Majority => selection.needed.max(majority(self.n)),
+            Target::Usual | Target::Leader | Target::Fixed => selection.needed,
+        }
     }
 
     /// The replicas that a read confined to `region` can ask, nearest first.
@@ -156,10 +166,10 @@ impl ReplicaPool {
         placement: &Placement,
         ask: impl FnMut(ReplicaIx),
     ) {
-        let Selection { reads_to, needed } = selection;
+        let needed = self.needed(selection, read);
         let region = self.region_of(read, placement);
 
-        match (reads_to, region) {
+        match (selection.reads_to, region) {
             // If responses arrive at the same instant, the replica that was asked first wins.
             (ReadsTo::All, _) if placement.has_ties() => {
                 self.readable_replicas(region, read, placement)

@@ -6,15 +6,18 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
 
+use super::asker::StrongRead;
 use super::bounds::Bounds;
 use super::contacts::ContactsSpec;
 use super::effect::Message;
 use super::fan_out::{PollTimer, Propagator};
+use super::first_of::{Asked, FirstOf};
 use super::gossip;
 use super::homes::Homes;
 use super::lags::ReplicaLags;
 use super::placement::Placement;
 use super::policy::Policy;
+use super::quorum::majority;
 use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Writer};
 use crate::hedge_delay::HedgeAfter;
@@ -424,6 +427,30 @@ impl Policy {
     #[inline]
     pub fn reads_are_fresh(&self) -> bool {
         self.traits.reads_are_fresh
+    }
+
+    /// Whether a [`StrongRead::Quorum`] sees every write that committed before it began.
+    pub fn majority_reads_are_fresh(&self) -> bool {
+        match &self.traits.reads {
+            ReadPlan::FirstOf(FirstOf {
+                asked: Asked::Pool {
+                    pool, write_quorum, ..
+                },
+                ..
+            }) => !pool.sloppy && majority(pool.n) + write_quorum > pool.n,
+            ReadPlan::FirstOf(_) | ReadPlan::Local | ReadPlan::Steps(_) => false,
+        }
+    }
+
+    /// Whether it can serve such a read.
+    pub fn offers(&self, read: StrongRead) -> bool {
+        match read {
+            StrongRead::Primary => self.orders_writes() && self.age_of_reads().is_none(),
+            StrongRead::Quorum => match &self.traits.reads {
+                ReadPlan::FirstOf(plan) => matches!(plan.asked, Asked::Pool { .. }),
+                ReadPlan::Local | ReadPlan::Steps(_) => false,
+            },
+        }
     }
 
     /// Why reads and writes must be simulated together in time order; `None` if they need not be.

@@ -10,7 +10,7 @@
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream};
 
-use super::asker::{Asker, Destination, Target};
+use super::asker::{Asker, Destination, StrongRead, Target};
 use super::candidates::Candidates;
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
@@ -186,6 +186,7 @@ impl<'a> Route<'a> {
     pub fn renewed(self) -> Route<'a> {
         match self.asker.target {
             Target::Leader => self.via_leader(),
+            Target::Majority => self.to(self.destination_from(self.asker.location)),
             Target::Usual | Target::Fixed => {
                 let destination = self.destination_from(self.asker.location);
                 self.to(destination).with_target(Target::Usual)
@@ -200,6 +201,7 @@ impl<'a> Route<'a> {
         let is_write_in_split =
             self.kind == ExchangeKind::Write && !self.placement.believed_leaders.is_empty();
         match self.asker.target {
+            Target::Majority => {}
             Target::Usual if !is_write_in_split => {}
             Target::Usual | Target::Leader => {
                 return Some(self.via_leader_for(here)).filter(|new| new.coordinator() != here);
@@ -236,6 +238,15 @@ impl<'a> Route<'a> {
             None => Destination::coordinator(self.placement.at[replica]),
         };
         self.to(destination).with_target(Target::Fixed)
+    }
+
+    /// The route of a read that needs a fresher version than usual.
+    #[must_use]
+    pub fn strengthened(self, read: StrongRead) -> Route<'a> {
+        match read {
+            StrongRead::Primary => self.via_leader(),
+            StrongRead::Quorum => self.with_target(Target::Majority),
+        }
     }
 
     /// The route of a read whose asker turns to the current leader, if the policy has one.

@@ -98,6 +98,7 @@ impl Stores {
                 needed: 1,
             },
             hedge: None,
+            write_quorum: self.needed_acks,
         };
         let repair = if self.repair.as_ref().is_some_and(|repair| repair.by_reads) {
             ReadRepair::Asynchronous

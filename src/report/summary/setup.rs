@@ -15,7 +15,7 @@ use edgelag_model::case::{
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
-use edgelag_model::replication::{LagStep, PolicyKind};
+use edgelag_model::replication::{LagStep, PolicyKind, StrongRead};
 use edgelag_model::station::{ServerRole, StationOwner};
 use edgelag_model::topology;
 use edgelag_model::workload::{ArrivalProcess, PopularitySpec};
@@ -391,6 +391,10 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
     remarks.extend(step.retries.map(|rule| match rule.retries {
         1 => "1 retry".to_owned(),
         count => format!("{count} retries"),
+    }));
+    remarks.extend(step.fallback.map(|fallback| match fallback {
+        StrongRead::Primary => "falls back to the primary".to_owned(),
+        StrongRead::Quorum => "falls back to a quorum".to_owned(),
     }));
 
     if remarks.is_empty() {

@@ -129,6 +129,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
         |flow: &&Flow| (0..flow.steps.len()).any(|index| case.compared_keys(flow, index).is_some());
     let (is_present, missing) = match measure.definition().requires {
         Prerequisite::FlowRetries => (flows.iter().any(|flow| flow.has_retries()), "has `retries`"),
+        Prerequisite::FlowFallbacks => (
+            flows.iter().any(|flow| flow.has_fallback()),
+            "has a `fallback`",
+        ),
         Prerequisite::FlowChanges => (
             flows.iter().any(compares_keys),
             "requires a version that changes",
@@ -307,6 +311,7 @@ fn missing_feature(
         | Prerequisite::ServersOrLink
         | Prerequisite::FlowFailures
         | Prerequisite::FlowRetries
+        | Prerequisite::FlowFallbacks
         | Prerequisite::FlowChanges => return None,
     };
     if is_present { None } else { Some(missing) }

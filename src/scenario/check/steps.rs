@@ -299,6 +299,7 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
         let written = spec.steps.value().into_iter().flatten();
         for (step, written) in flow.steps.iter().zip(written) {
             errors.extend(merging_error(case, flow, step, written.span()));
+            errors.extend(fallback_error(case, step, written.get_ref()));
 
             let first = &flow.steps[0];
             let origins = [first.key.origin, step.key.origin];
@@ -313,6 +314,30 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
             }
         }
     }
+}
+
+fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Diagnostic> {
+    let fallback = written.fallback.as_ref()?;
+    let namespace = &case.namespaces[step.namespace];
+    if step.kind != OpKind::Read {
+        return Some(Diagnostic::unlabelled(
+            "only a read can have a `fallback`",
+            fallback.span(),
+        ));
+    }
+    if namespace.policy.offers(*fallback.get_ref()) {
+        return None;
+    }
+
+    Some(Diagnostic::new_with_help(
+        format!(
+            "the replication policy of `{}` has no such read",
+            namespace.name
+        ),
+        fallback.span(),
+        "\"primary\" needs primary-backup, single, or consensus that reads the present; \
+         \"quorum\" needs quorum or stores",
+    ))
 }
 
 fn key_count(case: &Case, step: &FlowStep) -> usize {

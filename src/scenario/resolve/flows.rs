@@ -164,6 +164,7 @@ impl FlowResolver<'_, '_> {
             key,
             key_name: spec.key.value().cloned(),
             retries: spec.retries.value().copied(),
+            fallback: spec.fallback.value().copied(),
             requirement: None,
         })
     }

@@ -185,13 +185,16 @@ fn duration_of_flow(case: &Case, flow: &Flow) -> Span {
         let attempt = duration_of_operation(case, &case.populations[step.population]);
         duration += longest(step.after.as_ref());
         duration += step.retries.map_or(attempt, |it| with_retries(attempt, it));
+        if step.fallback.is_some() {
+            duration += attempt;
+        }
     }
     duration
 }
 
 /// The duration of all attempts, and of the longest waits between them.
 fn with_retries(attempt: Span, retries: Retries) -> Span {
-    let stretch = if retries.jitter { 2.0 } else { 1.0 };
+    let stretch = 1.0 + retries.jitter.share();
 
     let mut duration = attempt;
     for earlier in 0..retries.retries {

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Span, Spanned};
 use edgelag_model::conflicts::Retries;
+use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
 use crate::spec::locations::LocationNames;
@@ -37,6 +38,9 @@ pub(crate) struct StepSpec {
     pub(crate) key: Option<Spanned<String>>,
     /// How the step is repeated if it fails or finds too old a version; by default the flow breaks.
     pub(crate) retries: Option<Spanned<Retries>>,
+    /// Where a read asks once more if it still finds too old a version after its `retries`, or, if
+    /// it requires no version, finds no value. It then passes all caches. Nowhere by default.
+    pub(crate) fallback: Option<Spanned<StrongRead>>,
     /// Which version a read must find, compared with what an earlier step wrote or saw. The default
     /// is `same` after a read of another key, and with `keep`; otherwise it is `at-least`.
     pub(crate) requires: Option<Spanned<Requires>>,

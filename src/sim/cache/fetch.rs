@@ -83,7 +83,7 @@ impl CacheHandler<'_, '_> {
             },
             measured_at: lookup.is_measured.then_some(cache.location),
             on_behalf_of: None,
-            to_leader: false,
+            strong: None,
         }
     }
 

@@ -40,7 +40,7 @@ impl CacheHandler<'_, '_> {
             },
             measured_at: None,
             on_behalf_of: None,
-            to_leader: false,
+            strong: None,
         }));
     }
 

@@ -92,6 +92,7 @@ impl<'a> ClientHandler<'_, 'a> {
             items,
             versions: Vec::new(),
             retries: 0,
+            has_fallen_back: false,
             attempt: Attempt::first(arrival.at, entered_at, arrival.rng_stream, request),
         });
         self.request_key(id, 0);
@@ -126,6 +127,7 @@ impl<'a> ClientHandler<'_, 'a> {
             flow: id,
             nth,
             shared_stream: running.attempt.rng_stream,
+            fallback: running.attempt.fallback,
             named_version: self.named_version(running, step, nth),
         };
         let change = running.change;
@@ -256,6 +258,13 @@ impl ClientHandler<'_, '_> {
             return;
         }
 
+        let is_absent = |part: &EndedPart| part.response.snapshot.version.is_absent();
+        let is_miss =
+            findings.is_too_old || (step.requirement.is_none() && parts.iter().any(is_absent));
+        if !is_gone && is_miss && self.fall_back(id) {
+            return;
+        }
+
         if is_gone {
             self.end_flow(id, Some(Break::TooNew));
         } else if !findings.is_too_old {
@@ -305,16 +314,28 @@ impl ClientHandler<'_, '_> {
             return false;
         };
 
-        let rng_stream = Purpose::RepeatedStep.of(last.rng_stream);
-        let attempt = Attempt {
-            at: self.context.now() + backoff(rule, last.earlier, rng_stream),
-            rng_stream,
-            earlier: last.earlier + 1,
-            request: StepRequest::new(self.context.trial.case, step, rng_stream),
-            ended: Vec::new(),
-            ..*last
-        };
+        let mut attempt = last.repeated(self.context.trial.case, step, self.context.now());
+        attempt.at = attempt.at + backoff(rule, last.earlier, attempt.rng_stream);
         running.retries += 1;
+        self.schedule_attempt(id, attempt);
+        true
+    }
+
+    /// Repeats a read that has missed at its fallback, unless it was there already. Returns whether
+    /// it did.
+    fn fall_back(&mut self, id: FlowId) -> bool {
+        let (_, step) = self.spec_of(id);
+        let running = &mut self.clients.flows.running[id];
+        if running.attempt.fallback == step.fallback {
+            return false;
+        }
+
+        let mut attempt =
+            running
+                .attempt
+                .repeated(self.context.trial.case, step, self.context.now());
+        attempt.fallback = step.fallback;
+        running.has_fallen_back = true;
         self.schedule_attempt(id, attempt);
         true
     }
@@ -381,6 +402,7 @@ impl ClientHandler<'_, '_> {
 
         if is_measured {
             let tally = &mut self.clients.flows.tallies[ended.flow];
+            tally.fallbacks += u64::from(ended.has_fallen_back) * ended.weight;
             if let Some(cause) = broken {
                 tally.count_broken(ended.entered_at, ended.step(), cause, ended.weight);
             } else {

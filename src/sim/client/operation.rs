@@ -217,9 +217,9 @@ impl ClientHandler<'_, '_> {
         let operations = self.operations();
         let effect = if operation.phase == Phase::Writing {
             Effect::Write(op)
-        } else if operations.follows_recent_write(operation, self.context.now()) {
+        } else if let Some(strong) = operations.strong_read(operation, self.context.now()) {
             Effect::ReadReplicas(ReplicaRead {
-                to_leader: true,
+                strong: Some(strong),
                 ..operations.replica_read(op)
             })
         } else if self.groups[operation.namespace].spec.has_caches() {

@@ -110,11 +110,8 @@ fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Re
 
 /// The wait before a retry that follows `earlier_retries` others.
 pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Span {
-    let jitter = if rule.jitter {
-        2.0 * Purpose::Backoff.of(rng_stream).rng().random::<f64>()
-    } else {
-        1.0
-    };
+    let uniform: f64 = Purpose::Backoff.of(rng_stream).rng().random();
+    let jitter = 1.0 + rule.jitter.share() * (2.0 * uniform - 1.0);
     Span::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
 }
 

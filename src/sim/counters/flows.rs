@@ -21,6 +21,8 @@ pub struct FlowTally {
     /// The number of intact flows, by how often they repeated a step. The list ends with the
     /// greatest number that occurred.
     pub retries: Vec<u64>,
+    /// The number of flows in which a read went to its fallback.
+    pub fallbacks: u64,
     /// By the phase in which they began, for each group of incidents; empty until one is counted.
     phases: Vec<ByStage<FlowOutcomes>>,
 }
@@ -30,6 +32,7 @@ merge_fields!(FlowTally {
     steps,
     time,
     retries,
+    fallbacks,
     phases
 });
 
@@ -79,6 +82,7 @@ impl FlowTally {
             steps: vec![StepTally::default(); step_count],
             time: Histogram::new(Resolution::Fine),
             retries: Vec::new(),
+            fallbacks: 0,
             phases: Vec::new(),
         }
     }

@@ -7,6 +7,7 @@ pub(crate) mod log;
 
 use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};
 use edgelag_model::case::{Case, FlowStep, Item};
+use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
 use crate::counters::FlowTally;
@@ -18,6 +19,7 @@ use crate::oracle::ClientId;
 use crate::request_record::ChangeNumber;
 use crate::requests::{Response, RowTtls};
 use crate::trial::arrival::sub_cache;
+use crate::trial::streams::Purpose;
 
 /// All flows of a trial.
 #[derive(Default)]
@@ -64,6 +66,7 @@ pub(crate) struct RunningFlow {
     pub(crate) versions: Vec<Vec<Version>>,
     /// How often it has repeated a step, over all steps.
     pub(crate) retries: usize,
+    pub(crate) has_fallen_back: bool,
     pub(crate) attempt: Attempt,
 }
 
@@ -87,6 +90,8 @@ pub(crate) struct Attempt {
     pub(crate) first_stream: RngStream,
     /// The number of attempts at the step before this one.
     pub(crate) earlier: u8,
+    /// Where its reads go, if it is the last resort.
+    pub(crate) fallback: Option<StrongRead>,
     pub(crate) request: StepRequest,
     /// The operations that were answered or have failed for good.
     pub(crate) ended: Vec<EndedPart>,
@@ -106,8 +111,22 @@ impl Attempt {
             rng_stream,
             first_stream: rng_stream,
             earlier: 0,
+            fallback: None,
             request,
             ended: Vec::new(),
+        }
+    }
+
+    /// The next attempt at the same step.
+    pub(crate) fn repeated(&self, case: &Case, step: &FlowStep, at: Time) -> Attempt {
+        let rng_stream = Purpose::RepeatedStep.of(self.rng_stream);
+        Attempt {
+            at,
+            rng_stream,
+            earlier: self.earlier + 1,
+            request: StepRequest::new(case, step, rng_stream),
+            ended: Vec::new(),
+            ..*self
         }
     }
 }

@@ -32,8 +32,8 @@ impl ReplicaHandler<'_, '_> {
         }
 
         let mut route = self.group.route(ExchangeKind::Read, read.request);
-        if read.to_leader {
-            route = route.via_leader();
+        if let Some(strong) = read.strong {
+            route = route.strengthened(strong);
         }
 
         let mut running = RunningExchange::new(read.requester, read.request, route, rank);

@@ -117,6 +117,7 @@ fn is_read_back(flow: &Flow) -> bool {
             .is_some_and(|required| !required.by_version)
         && flow.most_keys() == 1
         && !flow.has_retries()
+        && !flow.has_fallback()
 }
 
 fn is_undisturbed(namespace: &Namespace) -> bool {

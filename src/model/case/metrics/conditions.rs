@@ -43,6 +43,8 @@ pub enum Prerequisite {
     FlowFailures,
     /// A flow step with retries.
     FlowRetries,
+    /// A flow step with a fallback.
+    FlowFallbacks,
     /// A flow step that requires a version that changes.
     FlowChanges,
 }

@@ -786,6 +786,14 @@ metrics! {
         .independent_events(Changes)
         .less_is_better(),
 
+    FlowFallbacks = of_flows("flow_fallbacks", Number, RATE)
+        .labeled("flows that fall back")
+        .means("Share of flows in which a read missed, and went to the primary or to a quorum")
+        .requires(FlowFallbacks)
+        .tested_by(AnyTraffic)
+        .independent_events(Changes)
+        .harm(Harm::OnePercent),
+
     FlowChanges = of_flows("flow_changes", PerSecond, RATE)
         .labeled("flow changes")
         .means("Changes per second that could have broken a flow; `n` is their number")

@@ -174,6 +174,7 @@ impl Case {
 
         steps.iter().all(is_plain_read)
             && steps[0].retries.is_none()
+            && steps[0].fallback.is_none()
             && !steps[1..].iter().any(meets_cache)
     }
 

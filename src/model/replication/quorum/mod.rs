@@ -184,6 +184,7 @@ impl Quorum {
             pool: self.pool.clone(),
             selection: self.selection(),
             hedge: self.hedge,
+            write_quorum: self.w,
         };
         ReadPlan::FirstOf(FirstOf {
             asked,
@@ -236,7 +237,7 @@ impl Quorum {
         if exchange.kind == ExchangeKind::Read {
             self.pool
                 .select(self.selection(), exchange, placement, count_if_available);
-            return count < self.r;
+            return count < self.pool.needed(self.selection(), exchange);
         }
 
         for home in self.pool.homes(exchange.key, placement).iter() {
