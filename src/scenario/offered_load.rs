@@ -3,11 +3,11 @@
 
 use std::cell::LazyCell;
 
-use edgelag_base::{KeyId, LocationIx, Probability, RngStream, StationIx, Time};
+use edgelag_base::{KeyId, LocationIx, Probability, RngStream, Span, StationIx, Time};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
 use edgelag_model::station::{ServerRole, ServiceKind};
-use edgelag_model::workload::{ArrivalProcess, OpKind};
+use edgelag_model::workload::{ArrivalProcess, OpKind, Popularity};
 
 /// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
 /// errors.
@@ -163,9 +163,7 @@ pub(crate) fn mean_read_seconds(case: &Case, namespace: &Namespace, at: Location
     case.stations[namespace.read_station(at)?].mean_service[ServiceKind::ReplicaRead as usize]
 }
 
-/// A lower bound of the share of reads that miss the edge cache at a location. After each miss, the
-/// cache answers the reads of that key for one TTL. For a key with r reads per second, the share of
-/// misses is therefore 1 / (1 + r × TTL).
+/// A lower bound of the share of reads that miss the edge cache at a location.
 ///
 /// Returns 0 if there is no edge cache. Also returns 0 where the formula does not apply: with
 /// write-through, with further tiers of caches, and if the clients have their own keys or a trace.
@@ -187,9 +185,18 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
         .map(Stream::reads_per_second)
         .sum();
 
+    share_of_renewals(
+        namespace.catalogue.popularity(),
+        reads,
+        edge.lifetimes().mean_fresh,
+    )
+}
+
+/// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key with
+/// r reads per second, it is 1 / (1 + r × TTL).
+pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Span) -> f64 {
     // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
-    let ttl = edge.lifetimes().mean_fresh.as_secs_f64();
-    let popularity = namespace.catalogue.popularity();
+    let ttl = ttl.as_secs_f64();
     let mut rng = RngStream::of_trial(0, 0).rng();
     let mut sum = 0.0;
     for _ in 0..KEY_DRAWS {

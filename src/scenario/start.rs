@@ -76,12 +76,28 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
 /// In the steady state, the value of a key is that of its last write. If that write expires, it
 /// either happened during the lead or is gone, so the key needs no initial value.
 fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
-    let expiring = case.writers(index).filter(|it| it.expires.is_some());
-    let expiring: f64 = expiring.map(Population::writes_per_second).sum();
-    if expiring > 0.0 {
-        let lasting = 1.0 - expiring / case.write_rate(index);
-        case.namespaces[index].catalogue.keep_existing(lasting);
+    if case.writers(index).all(|it| it.expires.is_none()) {
+        return;
     }
+
+    // A write after a miss replaces no value.
+    let writers = || {
+        case.writers(index)
+            .filter(|it| it.fills_misses_of.is_none())
+    };
+    let all: f64 = writers().map(Population::writes_per_second).sum();
+    let lasting: f64 = writers()
+        .filter(|it| it.expires.is_none())
+        .flat_map(|it| &it.streams)
+        .map(|it| it.per_second * (it.mix.share(OpKind::Write) + it.mix.share(OpKind::Update)))
+        .sum();
+
+    let share = if all > 0.0 {
+        (lasting / all).min(1.0)
+    } else {
+        0.0
+    };
+    case.namespaces[index].catalogue.keep_existing(share);
 }
 
 /// Lets namespaces begin as early as others need them. Returns whether any begin has moved.
@@ -131,8 +147,15 @@ pub(crate) fn warmup_of_traces(case: &Case) -> Span {
 
 /// How long before time zero the clients of a namespace start.
 fn lead(case: &Case, index: NamespaceIx) -> Span {
-    let expiries = case.writers(index).filter_map(|it| it.expires.as_ref());
-    let expiries = expiries.map(|expiry| expiry.rare(RARE_DRAWS));
+    let expiries = case.writers(index).filter_map(|writers| {
+        let expiry = writers.expires.as_ref()?.rare(RARE_DRAWS);
+        // When a miss comes depends on the value before it.
+        Some(
+            writers
+                .fills_misses_of
+                .map_or(expiry, |_| expiry + expiry + expiry),
+        )
+    });
     let of_data = cache_settling_time(case, index)
         + store_settling_time(case, index)
         + expiries.max().unwrap_or_default();

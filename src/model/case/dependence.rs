@@ -38,6 +38,7 @@ edgelag_base::named! {
         HybridClocks = "conflicts.hybrid-clock",
         UseCounts = "*.capacity.eviction",
         Sessions = "sessions",
+        WritesOnMiss = "write_on_miss",
         Steps = "steps",
         HedgedReads = "hedge",
         MeasuredHedges = "replication.quorum.hedge",
@@ -91,7 +92,7 @@ impl Dependence {
             }
             D::LogPositions => &[Keys, QuietTime],
             D::AbsentValues => &[Time, QuietTime],
-            D::Sessions => &[HotReads, Time],
+            D::Sessions | D::WritesOnMiss => &[HotReads, Time],
             D::UnevenArrivals
             | D::Merging
             | D::LastingGaps
@@ -183,6 +184,10 @@ impl Dependence {
             Dependence::Sessions => (
                 "has sessions, whose guarantees are judged by all reads since the start",
                 "remove `sessions`, and test the guarantees with a shorter duration",
+            ),
+            Dependence::WritesOnMiss => (
+                "writes after a miss, so any read can change the store",
+                "replace `write_on_miss` by `writes` with `expires`; their rate is then fixed",
             ),
             Dependence::Steps => (
                 "has flows, in which even a hit leads to a write or to another cache",

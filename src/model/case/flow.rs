@@ -166,10 +166,10 @@ impl Flow {
 }
 
 impl Population {
-    /// Whether its operations begin when an earlier step has ended, and not at the arrivals of its
-    /// streams.
-    pub fn follows_a_step(&self) -> bool {
-        self.step.is_some_and(|step| step.index > 0)
+    /// Whether its operations begin when an earlier step has ended or a read has missed, and not at
+    /// the arrivals of its streams.
+    pub fn is_triggered(&self) -> bool {
+        self.step.is_some_and(|step| step.index > 0) || self.fills_misses_of.is_some()
     }
 
     /// Whether the keys that they use depend on their location.
@@ -240,11 +240,13 @@ impl Case {
     }
 
     /// The population whose arrivals lead to the operations of this one: that of the first step of
-    /// its flow, or else itself.
+    /// its flow, the one whose misses it fills, or else itself.
     pub fn arriving<'a>(&'a self, population: &'a Population) -> &'a Population {
         match population.step {
             Some(step) => &self.populations[self.flows[step.flow].steps[0].population],
-            None => population,
+            None => population
+                .fills_misses_of
+                .map_or(population, |readers| &self.populations[readers]),
         }
     }
 }

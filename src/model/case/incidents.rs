@@ -136,7 +136,7 @@ impl Case {
 
         for population in &self.populations {
             // Later steps only repeat the bursts of the first one.
-            if !population.follows_a_step() {
+            if !population.is_triggered() {
                 incidents.extend(self.peaks_of(population));
             }
         }

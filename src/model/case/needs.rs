@@ -584,6 +584,9 @@ impl Needs {
             write_keys,
             access_delay,
             expires,
+            miss_writers,
+            // The readers have the needs.
+            fills_misses_of: _,
             // It acts only on updates, which `mix` covers.
             think: _,
             // They say who the clients are, not what they do.
@@ -626,6 +629,11 @@ impl Needs {
         if mix.share(OpKind::Update) > 0.0 {
             needs.add(&[TimeOrderPerKey]);
             needs.disturb(Irregularity, "updates");
+        }
+        if miss_writers.is_some() {
+            needs.add(&[TimeOrder]);
+            needs.depend_on(Dependence::WritesOnMiss);
+            needs.disturb(Bursts, "writes after misses");
         }
         if hedge.is_some() {
             needs.depend_on(Dependence::HedgedReads);

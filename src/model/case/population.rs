@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time};
 
 use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::conflicts::Retries;
@@ -33,6 +33,10 @@ pub struct Population {
     pub write_keys: Option<Arc<PopulationKeys>>,
     /// The step of a flow that they take; `None` if their operations are single.
     pub step: Option<StepRef>,
+    /// The population that writes a key whenever one of their reads finds no value.
+    pub miss_writers: Option<PopulationIx>,
+    /// The population whose `miss_writers` they are. Their streams then only estimate their rates.
+    pub fills_misses_of: Option<PopulationIx>,
     /// Time between the get and the put of an update; 0 if `None`.
     pub think: Option<Dist<Span>>,
     /// Time after which a written value expires; never if `None`.
@@ -91,7 +95,7 @@ impl Population {
     /// Whether their operations come from outside the simulation, as in `edgelag serve`: they start
     /// none themselves.
     pub fn is_outside(&self) -> bool {
-        self.trace.is_none() && !self.follows_a_step() && self.operations_per_second() == 0.0
+        self.trace.is_none() && !self.is_triggered() && self.operations_per_second() == 0.0
     }
 
     /// Mean operations per second that start, over all locations.

@@ -79,19 +79,20 @@ pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
 }
 
 /// The traffic that the scenario states, with a population for each step of a flow. It leaves out
-/// the copies of writers that stand for a stream of changes.
+/// the copies of writers that stand for a stream of changes, and the writes after misses.
 pub(super) fn clients(case: &Case) -> impl Iterator<Item = &Population> {
     case.populations.iter().filter(|population| {
         let has_source = case.namespaces[population.namespace]
             .change_stream
             .is_some();
-        !has_source || population.writes_per_second() == 0.0
+        population.fills_misses_of.is_none()
+            && (!has_source || population.writes_per_second() == 0.0)
     })
 }
 
 /// One population for each `[client.NAME]` table.
 pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &Population> {
-    clients(case).filter(|population| !population.follows_a_step())
+    clients(case).filter(|population| !population.is_triggered())
 }
 
 /// The sum of a rate over all clients, without peaks and flash crowds.

@@ -263,7 +263,7 @@ fn traffic(candidates: &[Candidate]) -> Vec<String> {
             phrases.push("closed-loop clients".to_owned());
         } else {
             phrases.push(rate(regular_rate(case, Stream::reads_per_second), "read"));
-            phrases.push(rate(regular_rate(case, Stream::writes_per_second), "write"));
+            phrases.extend(writes(case));
         }
 
         let users = arriving_clients(case).flat_map(|it| it.at.iter().copied());
@@ -283,6 +283,31 @@ fn traffic(candidates: &[Candidate]) -> Vec<String> {
         }
         phrases
     })
+}
+
+fn writes(case: &Case) -> Vec<String> {
+    let on_miss = case
+        .populations
+        .iter()
+        .filter(|it| it.fills_misses_of.is_some());
+    let expiries = on_miss
+        .filter_map(|it| it.expires.as_ref())
+        .map(|it| it.median().as_secs_f64());
+    let mut phrases: Vec<String> = expiries
+        .map(|seconds| {
+            format!(
+                "a write after each miss, kept for {}",
+                amount(Figure::FLOW_P50, seconds)
+            )
+        })
+        .unique()
+        .collect();
+
+    let per_second = regular_rate(case, Stream::writes_per_second);
+    if per_second > 0.0 || phrases.is_empty() {
+        phrases.insert(0, rate(per_second, "write"));
+    }
+    phrases
 }
 
 /// In the shortest unit of time in which something happens at least about once.

@@ -64,6 +64,7 @@ pub(super) fn resolve_clients<'f>(
 
     if clients.populations.len() == file.client.len() {
         clients.add_flows(file, locations, errors);
+        clients.add_miss_writers(file, errors);
     }
     for spec in &clients.specs {
         check_client_timeouts(spec, errors);
@@ -131,6 +132,8 @@ fn resolve_population(
         think: spec.think.value().cloned(),
         expires: spec.expires.value().cloned(),
         step: None,
+        miss_writers: None,
+        fills_misses_of: None,
         access_delay: spec.access.clone(),
         sessions,
         token,

@@ -17,6 +17,7 @@ mod flows;
 pub(crate) mod goals;
 mod key_origins;
 mod locations;
+mod miss_writers;
 mod namespaces;
 mod networks;
 mod peaks;
@@ -58,6 +59,7 @@ use crate::resolve::faults::FaultDrafts;
 use crate::resolve::flows::ClientDrafts;
 use crate::resolve::goals::set_goals;
 use crate::resolve::locations::LocationTable;
+use crate::resolve::miss_writers::estimate_misses;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
 use crate::resolve::networks::NetworkCache;
 use crate::resolve::peaks::resolve_peaks;
@@ -331,6 +333,7 @@ impl<'f> CaseDraft<'f> {
         for flow in &flows {
             set_keys_of_steps(flow, &namespaces, &mut populations);
         }
+        estimate_misses(&namespaces, &mut populations);
         // The populations of changes copy the written keys of the clients. These keys were unknown
         // in the first stage, so the populations are built again.
         rebuild_change_populations(file, specs.len(), &mut populations);

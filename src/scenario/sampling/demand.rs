@@ -81,8 +81,7 @@ impl<'a> Group<'a> {
         let may_thin = case.may_thin_reads_of(clients);
         // Later steps are thinned with the first one.
         let mut arrivals = case.arriving(clients).streams.iter();
-        let follows_poisson =
-            clients.follows_a_step() && arrivals.all(|it| it.process.is_poisson());
+        let follows_poisson = clients.is_triggered() && arrivals.all(|it| it.process.is_poisson());
 
         let mut reads = Rates::default();
         let mut writes = Rates::default();

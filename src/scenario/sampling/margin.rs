@@ -136,6 +136,9 @@ fn time_to_catch_up(case: &Case, missed: Span) -> Span {
 /// How long a client can wait between its first request and its last one.
 fn duration_of_operation(case: &Case, clients: &Population) -> Span {
     let Population {
+        // A sample with writes after misses has no gaps in time.
+        miss_writers: _,
+        fills_misses_of: _,
         namespace,
         mix,
         think,

@@ -81,6 +81,10 @@ pub(crate) struct ClientSpec {
     /// It starts when the coordinator accepts the write. After it, replicas answer "not found". By
     /// default values do not expire.
     pub(crate) expires: Option<Spanned<Dist<Span>>>,
+    /// Uses the store as a cache: whenever a read finds no value, the client writes one that expires
+    /// after this time, such as `"60s"`. The read doesn't wait for the write. Needs `reads`; off by
+    /// default.
+    pub(crate) write_on_miss: Option<Spanned<Dist<Span>>>,
     /// One-way delay between a client and its location; 0 by default.
     pub(crate) access: Option<Dist<Span>>,
     /// User sessions, for session guarantees, and how users move. By default operations are

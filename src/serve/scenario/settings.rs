@@ -59,7 +59,7 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     }
 
     for clients in &case.populations {
-        if !clients.follows_a_step() {
+        if !clients.is_triggered() {
             let table = read_only_table(scenario, clients);
             settings.extend(replace_clients(&clients.name, &table));
         }

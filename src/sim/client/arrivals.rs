@@ -189,7 +189,7 @@ pub(crate) fn arrival_streams(
 ) -> Vec<ArrivalStream> {
     let mut all = Vec::new();
     for (position, clients) in trial.case.populations.iter().enumerate() {
-        if clients.follows_a_step() {
+        if clients.is_triggered() {
             continue;
         }
         let population = PopulationIx::from_position(position);

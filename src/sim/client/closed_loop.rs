@@ -38,7 +38,7 @@ impl ClosedLoops {
     /// Creates all clients in closed loops. Each first thinks, then begins its first operation.
     pub(crate) fn start(&mut self, context: &mut Context) {
         for (index, population) in context.trial.case.populations.iter().enumerate() {
-            if population.follows_a_step() {
+            if population.is_triggered() {
                 continue;
             }
             for stream in &population.streams {

@@ -366,8 +366,17 @@ impl ClientHandler<'_, '_> {
         match first.action {
             _ if !first.is_passive => return now,
             Action::Serve(hit) if hit.freshness == Freshness::Fresh => {
-                return first.holds_until.earlier_by(access_delay);
+                let version = hit.snapshot.version;
+                let until = match clients.miss_writers {
+                    None => first.holds_until,
+                    Some(_) if version.is_absent() => now,
+                    Some(_) => first
+                        .holds_until
+                        .min(self.groups[namespace].expiry(key, version)),
+                };
+                return until.earlier_by(access_delay);
             }
+            _ if clients.miss_writers.is_some() => return now,
             // The other reads rely on a fetch, which could fail while they are on their way.
             _ if access_delay > Span::ZERO => return now,
             Action::Join(_) if may_retry => return now,

@@ -1,7 +1,10 @@
 //! Responses on their way back to clients, and what clients do with them.
 
-use edgelag_base::{Failure, Span, Time};
+use rand::RngExt;
+
+use edgelag_base::{Failure, KeyId, Span, Time};
 use edgelag_model::cache::Snapshot;
+use edgelag_model::case::Population;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::Position;
 use edgelag_model::workload::OpKind;
@@ -14,8 +17,9 @@ use crate::faults::links::Dropped;
 use crate::oracle::AnswerSource;
 use crate::priority;
 use crate::request_record::{PartOfStep, Rpc};
-use crate::requests::{CheckedRead, Operation, Phase, Response};
+use crate::requests::{CheckedRead, Operation, Phase, Response, RowTtls};
 use crate::trace::{RequestTrace, StepKind};
+use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::Purpose;
 
 /// From the location back to the client.
@@ -265,6 +269,52 @@ impl ClientHandler<'_, '_> {
         self.judge(response, self.clients.requests.latency_start(operation));
         self.count_end(response);
         self.clients.release_succeeded(operation);
+
+        if response.snapshot.version.is_absent() {
+            self.write_on_miss(response);
+        }
+    }
+
+    /// Writes the key of a read that has found no value, if its client does so.
+    fn write_on_miss(&mut self, miss: &Response) {
+        let read = &miss.operation;
+        let case = self.context.trial.case;
+        let Some(writers) = case.populations[read.client.population].miss_writers else {
+            return;
+        };
+
+        let write = NextArrival {
+            population: writers,
+            location: read.location,
+            arrival: Arrival {
+                at: self.context.now(),
+                rng_stream: Purpose::Put.of(read.rng_stream),
+                key: read.key,
+                sub_cache: read.sub_cache,
+                kind: OpKind::Write,
+            },
+        };
+        let value = self.initial_expiry(&case.populations[writers], read.key);
+        self.enter(
+            write,
+            value.is_some().then_some(RowTtls { cache: None, value }),
+        );
+    }
+
+    /// What is left of the value that a key would have had when the traffic began, in the steady
+    /// state. Without it, all hot keys would be written together, and expire together ever after.
+    fn initial_expiry(&self, writers: &Population, key: KeyId) -> Option<Span> {
+        let now = self.context.now();
+        if now >= Time::ZERO {
+            return None;
+        }
+
+        let group = &self.groups[writers.namespace];
+        let stream = Purpose::Expiry.of(group.stream).substream(key.0.into());
+        let ttl = writers.expires.as_ref()?.first_of(stream);
+        let left: f64 = Purpose::InitialExpiry.of(stream).rng().random();
+        let expires = group.spec.begins + Span::from_nanos_f64(left * ttl.as_nanos() as f64);
+        (now < expires).then(|| expires.since(now))
     }
 
     /// A client has the acknowledgement of a write.

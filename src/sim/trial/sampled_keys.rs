@@ -93,7 +93,7 @@ impl SampledKeys {
             .streams
             .iter()
             .filter(|it| it.process.is_poisson() && it.key().is_none());
-        if clients.follows_a_step() || drawing.clone().next().is_none() {
+        if clients.is_triggered() || drawing.clone().next().is_none() {
             return sampled;
         }
 

@@ -70,7 +70,7 @@ impl<'a> Writers<'a> {
             .into_iter()
             .filter(|it| it.per_second > 0.0)
             .collect();
-        if streams.is_empty() || clients.follows_a_step() {
+        if streams.is_empty() || clients.is_triggered() {
             return None;
         }
 

@@ -30,7 +30,10 @@ impl<'a> PoissonClients<'a> {
         }
 
         let populations: Vec<&Population> = case.clients(index).collect();
-        if populations.is_empty() || !populations.iter().copied().all(is_poisson) {
+        if populations.is_empty()
+            || populations.iter().any(|it| it.miss_writers.is_some())
+            || !populations.iter().copied().all(is_poisson)
+        {
             return None;
         }
 

@@ -77,7 +77,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Span> {
     let mut durations = Vec::new();
     for population in clients.populations() {
-        if population.follows_a_step() {
+        if population.is_triggered() {
             continue;
         }
         let think = population.think.as_ref();

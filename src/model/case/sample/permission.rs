@@ -253,6 +253,8 @@ impl Case {
             Dependence::HedgedReads => first_rules.is_some() || latency_depends_on_key,
             Dependence::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
             Dependence::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
+            // A cache knows for how long its hits find a value.
+            Dependence::WritesOnMiss => omission == Omission::Time || first_rules.is_none(),
             // Behind a cache, only fetches repair.
             Dependence::ReadRepair => first_rules.is_none(),
             Dependence::Trace
