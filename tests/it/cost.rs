@@ -116,7 +116,7 @@ fn invalid_prices_are_reported_with_their_position() {
         "reads = { each_milion = 1 }",
         "egress = { each_gb = 1, included = 100 }",
         "reads = { each_million = 1, unit = '1kB' }",
-        "egress = { each_gb = 1, each_replica = true }",
+        "egress = { each_gb = 1, each_region = true }",
         "storage = { each_gb = 1, each_location = true }",
     ] {
         messages.add(format!("price = {{ {price} }}"), errors(price));

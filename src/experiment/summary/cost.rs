@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use itertools::Itertools;
+
 use edgelag_base::{LocationIx, StationIx, geography::great_circle_km};
 use edgelag_model::case::{Case, Measure, Namespace};
 use edgelag_model::price::{CostItem, MONTH, Price};
@@ -106,9 +108,8 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
             _ => quantity * (MONTH / seconds),
         };
 
-        let factor = if item_price.each_replica {
-            let copies = namespace.policy.copies_per_key(&namespace.placement);
-            f64::from(copies) * mean_factor(namespace, price)
+        let factor = if item_price.each_region {
+            (1 + other_regions(case, namespace)) as f64 * mean_factor(namespace, price)
         } else {
             match item {
                 CostItem::OriginRequests => factor_of_origin_requests(namespace, price, tally),
@@ -185,11 +186,11 @@ fn unpaid_servers(
 /// The mean factor of the regions of the replicas.
 fn mean_factor(namespace: &Namespace, price: &Price) -> f64 {
     let placement = &namespace.placement;
-    let factors: f64 = placement
+    let locations = placement
         .replicas()
-        .map(|replica| price.factor_of(replica))
-        .sum();
-    factors / f64::from(placement.count())
+        .unique_by(|&replica| placement.location_of(replica));
+    let factors: Vec<f64> = locations.map(|replica| price.factor_of(replica)).collect();
+    factors.iter().sum::<f64>() / factors.len() as f64
 }
 
 /// The mean factor of the reads that were sent to the replicas. Each has that of the replica
@@ -256,7 +257,11 @@ fn billed_quantity(
 /// To how many regions a written value is sent, besides the first one that stores it.
 fn other_regions(case: &Case, namespace: &Namespace) -> u128 {
     let mut regions: Vec<&Location> = Vec::new();
-    for replica in namespace.placement.replicas() {
+    for replica in namespace
+        .placement
+        .replicas()
+        .filter(|&it| !namespace.policy.is_arbiter(it))
+    {
         let location = &case.locations[namespace.placement.location_of(replica)];
         if !regions.iter().any(|known| is_same_region(known, location)) {
             regions.push(location);

@@ -71,10 +71,10 @@ pub(crate) struct RequestsSpec {
     /// Number of free requests per month; default 0.
     #[serde(default)]
     pub(crate) included: u64,
-    /// Whether each replica is billed, with its own allowance; default false: each request is
+    /// Whether each region is billed, with its own allowance; default false: each request is
     /// billed once.
     #[serde(default)]
-    pub(crate) each_replica: bool,
+    pub(crate) each_region: bool,
     /// Size of a billed unit: a request with a larger value is billed as several. Only for
     /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
     pub(crate) unit: Option<Bytes>,
@@ -89,10 +89,10 @@ pub(crate) struct VolumeSpec {
     /// Free volume; default 0.
     #[serde(default)]
     pub(crate) included: Bytes,
-    /// Only for `storage`: whether each replica is billed, with its own allowance; default false:
+    /// Only for `storage`: whether each region is billed, with its own allowance; default false:
     /// each value is billed once.
     #[serde(default)]
-    pub(crate) each_replica: bool,
+    pub(crate) each_region: bool,
 }
 
 /// A `RequestsSpec` as a tariff.
@@ -115,7 +115,7 @@ impl From<RequestsSpec> for RequestPrice {
                 included: spec.included as f64,
                 dollars_per_unit: spec.each_million.0,
             },
-            each_replica: spec.each_replica,
+            each_region: spec.each_region,
             unit: spec.unit.map(|unit| unit.as_u64().max(1)),
         })
     }
@@ -129,7 +129,7 @@ impl From<VolumeSpec> for VolumePrice {
                 included: spec.included.as_u64() as f64,
                 dollars_per_unit: spec.each_gb.0,
             },
-            each_replica: spec.each_replica,
+            each_region: spec.each_region,
             unit: None,
         })
     }
@@ -156,7 +156,7 @@ impl From<Money> for ItemPrice {
                 included: 0.0,
                 dollars_per_unit,
             },
-            each_replica: false,
+            each_region: false,
             unit: None,
         }
     }

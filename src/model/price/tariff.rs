@@ -19,8 +19,8 @@ pub struct Price {
 pub struct ItemPrice {
     /// The price of a quantity.
     pub tariff: Tariff,
-    /// Whether the quantity is billed for each replica.
-    pub each_replica: bool,
+    /// Whether the quantity is billed for each region with replicas.
+    pub each_region: bool,
     /// The size of a billed unit in bytes, at least 1: a request with a larger value is billed as
     /// several. `None` if the size does not matter.
     pub unit: Option<u64>,

@@ -98,8 +98,8 @@ fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<
 
         let unused_key = if tariff.unit.is_some() && !has_units {
             "unit"
-        } else if tariff.each_replica && is_transfer {
-            "each_replica"
+        } else if tariff.each_region && is_transfer {
+            "each_region"
         } else {
             continue;
         };

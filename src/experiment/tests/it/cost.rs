@@ -41,11 +41,11 @@ const OWN: &str = indoc! {"
     [namespace.own.price]
     base_per_month = 5
     reads = { each_million = 0.40, included = 5_000_000 }
-    writes = { each_million = 0.50, each_replica = true }
+    writes = { each_million = 0.50, each_region = true }
     origin_requests = { each_million = 1, unit = '300kB' }
     origin_bytes = { each_gb = 0.01 }
     egress = { each_gb = 0.09, included = '920GB' }
-    storage = { each_gb = 0.02, each_replica = true }
+    storage = { each_gb = 0.02, each_region = true }
 "};
 
 /// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and

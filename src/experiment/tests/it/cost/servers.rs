@@ -182,7 +182,7 @@ fn a_replica_costs_what_it_does_in_the_nearest_region() {
         ("nowhere", 1.0),
     ] {
         let price = "list = 'ec2-m5', server_per_month = 100, storage = { each_gb = 10, \
-                     each_replica = true }, base_per_month = 7";
+                     each_region = true }, base_per_month = 7";
         let kv = namespace("kv", &format!("['{location}']"), price);
         let found = summary(&format!("{NETWORK}locations.own.nowhere = {{}}\n{kv}"), &[]);
 
