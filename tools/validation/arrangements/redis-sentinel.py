@@ -16,6 +16,8 @@ from testbed.units import seconds
 
 GROUP = "store"
 SECONDS_TO_SETTLE = 60
+# Sentinel pings once a second, votes, and sees the promotion a second later.
+SECONDS_TO_VOTE = 2
 # A title of the process would overwrite its environment, in which relays look for its location.
 KEEP_ENVIRONMENT = ["--set-proc-title", "no"]
 
@@ -58,10 +60,6 @@ class RedisWithSentinel(Arrangement):
         return redis.start_server(self.processes, at, *options, port=port, at=at)
 
     def start_sentinel(self, at):
-        """Starts a Sentinel.
-
-        `promote_after` is its time until it considers the primary to be down.
-        """
         name = f"sentinel-{at}"
         port = self.processes.free_port()
         folder = self.processes.subfolder(name)
@@ -73,7 +71,7 @@ class RedisWithSentinel(Arrangement):
                 group=GROUP,
                 primary=self.relays[self.options["primary"]],
                 majority=len(self.servers) // 2 + 1,
-                down_after_ms=seconds(self.options["promote_after"]) * 1000,
+                down_after_ms=(seconds(self.options["promote_after"]) - SECONDS_TO_VOTE) * 1000,
             )
         )
 

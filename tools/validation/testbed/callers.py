@@ -13,13 +13,14 @@ LOCATION = "EDGELAG_LOCATION"
 def location(port, testbed):
     """The location of the program whose end of a connection has this port.
 
-    `testbed` is the process that started the program. Returns `None` if the connection is closed.
+    `testbed` is the process that started the program. Returns `None` if the connection is closed,
+    or if the program is a tool without a location.
     """
     socket = f"socket:[{inode(port)}]"
     for children in pathlib.Path(f"/proc/{testbed}/task").glob("*/children"):
         for pid in children.read_text().split():
             if socket in open_files(pid):
-                return environment(pid)[LOCATION]
+                return environment(pid).get(LOCATION)
     return None
 
 

@@ -5,6 +5,8 @@ import dataclasses
 
 from .connections import Connections
 
+HOST = "testbed"
+
 
 @dataclasses.dataclass(slots=True)
 class Response:
@@ -15,20 +17,24 @@ class Response:
 
 
 class Http(Connections):
+    def headers(self, method, path):
+        return {"Host": HOST}
+
     async def get(self, path):
         return await self.request("GET", path)
 
     async def request(self, method, path, content=b""):
         """Requests a page. Returns the `Response`."""
         async with self.connection() as (reader, writer):
-            writer.write(encode(method, path, content))
+            writer.write(encode(method, path, content, self.headers(method, path)))
             status_line, headers = await read_head(reader)
             body = await read_body(reader, headers)
         return Response(int(status_line.split()[1]), body, headers)
 
 
-def encode(method, path, content):
-    head = f"{method} {path} HTTP/1.1\r\nHost: testbed\r\nContent-Length: {len(content)}\r\n\r\n"
+def encode(method, path, content, headers):
+    lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+    head = f"{method} {path} HTTP/1.1\r\n{lines}Content-Length: {len(content)}\r\n\r\n"
     return head.encode() + content
 
 

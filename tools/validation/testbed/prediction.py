@@ -75,21 +75,21 @@ def trial(edgelag, scenario, settings, number):
     commits = export(edgelag, scenario, settings, number, "commit")
     attempts = [operation(answer, commit) for answer, commit in zip(answers, commits, strict=True)]
 
-    clients = scenarios.load(scenario)["client"]
-    retrying = {name for name, client in clients.items() if "retries" in client}
-    return Log(joined(attempts, retrying))
+    clients = scenarios.as_written(scenario)["client"]
+    in_parts = {name for name, client in clients.items() if client.keys() & {"retries", "updates"}}
+    return Log(joined(attempts, in_parts))
 
 
-def joined(attempts, retrying):
+def joined(attempts, in_parts):
     """The operations to which attempts belong: the last attempt, with the start of the first.
 
-    edgelag exports each attempt by itself. The populations in `retrying` have no sessions, so each
-    of their clients has one operation.
+    edgelag exports each attempt by itself, and so the get and the put of an update. The populations
+    `in_parts` have no sessions, so each of their clients has one operation.
     """
     operations = {}
     for number, attempt in enumerate(sorted(attempts, key=lambda attempt: attempt.start)):
         population = attempt.client.partition("/")[0]
-        identity = attempt.client if population in retrying else number
+        identity = attempt.client if population in in_parts else number
         if identity in operations:
             attempt.start = operations[identity].start
         operations[identity] = attempt

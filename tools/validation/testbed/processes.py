@@ -147,7 +147,7 @@ class Processes:
         return process
 
     def run(self, *command, user=None):
-        """Runs a program to its end."""
+        """Runs a program to its end. Returns its output."""
         try:
             done = subprocess.run(
                 [str(part) for part in command],
@@ -163,6 +163,7 @@ class Processes:
 
         if done.returncode:
             raise RuntimeError(f"{command[0]} failed:\n{done.stdout[-2000:]}")
+        return done.stdout
 
     def fail(self, locations):
         """Kills the programs at some locations, like a power failure."""

@@ -16,6 +16,7 @@ import asyncio
 import json
 import math
 import os
+import socket
 import sys
 
 from . import callers, clock, priority, scenarios
@@ -71,6 +72,9 @@ class Side(asyncio.Protocol):
         self.transport = transport
 
     def data_received(self, data):
+        # A sender with Nagle's algorithm, such as Garage, would wait 40 ms for a delayed ACK.
+        connection = self.transport.get_extra_info("socket")
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
         self.deliver_later(self.other.transport.write, data)
 
     def connection_lost(self, _error):
@@ -124,7 +128,7 @@ class Caller(Side):
 
 
 async def main(scenario, seed, asking, answering, sends, receives, port, target):
-    relay = Relay(scenarios.load(scenario), seed, answering, receives, int(target))
+    relay = Relay(scenarios.as_written(scenario), seed, answering, receives, int(target))
     loop = asyncio.get_running_loop()
     await loop.create_server(lambda: Caller(relay, sends, asking), "127.0.0.1", int(port))
 

@@ -5,6 +5,8 @@ import typing
 
 from .units import names, per_second, seconds
 
+KINDS_OF_RATES = {"reads": "read", "writes": "write", "updates": "write", "deletes": "delete"}
+
 
 class Period(typing.NamedTuple):
     """In seconds since the start of the trial."""
@@ -13,10 +15,14 @@ class Period(typing.NamedTuple):
     end: float
 
 
+def as_written(path):
+    with open(path, "rb") as file:
+        return tomllib.load(file)
+
+
 def load(path):
     """The scenario in a file, with its short forms and defaults written out."""
-    with open(path, "rb") as file:
-        scenario = tomllib.load(file)
+    scenario = as_written(path)
 
     namespaces = scenario["namespace"]
     for namespace in namespaces.values():
@@ -31,11 +37,14 @@ def load(path):
 
 
 def expand_rates(client):
-    """Replaces `reads`, `writes` and `deletes` with Poisson arrivals and a mix."""
+    """Replaces rates such as `reads` with Poisson arrivals and a mix.
+
+    An update is a write to a store that reads the key first by itself.
+    """
     rates = {}
-    for kind in ("read", "write", "delete"):
-        if f"{kind}s" in client:
-            rates[kind] = per_second(client.pop(f"{kind}s"))
+    for key, kind in KINDS_OF_RATES.items():
+        if key in client:
+            rates[kind] = rates.get(kind, 0) + per_second(client.pop(key))
 
     if rates:
         client["arrivals"] = {"poisson": f"{sum(rates.values())}/s"}

@@ -30,7 +30,7 @@ class Prediction(unittest.TestCase):
             self.assertEqual(read.broken, frozenset(row["violations"].split()))
 
     def test_reads_are_judged_as_by_edgelag(self):
-        own_writes = {"client.readers.mix": "{ read = 0.9, write = 0.1 }"}
+        own_writes = {"client.readers.writes": "40/s"}
         steps_back = {"namespace.pages.cache.edge.sub_caches": "2"}
 
         self.assert_judged_as_by_edgelag("redis-replica", own_writes)
@@ -45,11 +45,11 @@ class Prediction(unittest.TestCase):
         self.assertTrue(any(operation.end is None for operation in unanswered))
 
     def test_lost_writes_are_those_of_the_partition(self):
-        # Half of the 80 writes a second go to the old primary for 15 s: 600. The others fail for 5
-        # s, so 3,000 commit.
+        # Half of the 80 writes a second go to the old primary for 15 + 3 s: 720. The others fail
+        # for 7 s, so 2,920 commit.
         scenario = ARRANGEMENTS / "redis-sentinel.toml"
         for log in prediction.trials(EDGELAG, scenario, {}, 2):
-            self.assertAlmostEqual(log.lost_writes, 0.2, delta=0.05)
+            self.assertAlmostEqual(log.lost_writes, 0.247, delta=0.05)
 
     def test_traffic_is_that_of_a_cache_with_a_ttl(self):
         # Each of 200 entries is read twice a second and lives for 5.63 s. Without coalescing, a
