@@ -98,9 +98,17 @@ impl Source {
 
     /// Its warnings, each after its name, without hidden characters.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
+        self.with_name(&self.measured.warnings)
+    }
+
+    /// Those of its warnings that say which measurements were left out.
+    pub(crate) fn omissions(&self) -> impl Iterator<Item = String> {
+        self.with_name(&self.measured.omissions)
+    }
+
+    fn with_name(&self, warnings: &[String]) -> impl Iterator<Item = String> {
         let name = self.name();
-        self.measured
-            .warnings
+        warnings
             .iter()
             .map(move |warning| escape(&format!("{name}: {warning}")))
     }
@@ -187,7 +195,7 @@ fn evaluate(mut files: Vec<MeasurementFile>, purpose: Purpose) -> Source {
         accounts.push(format!("{prefix}{}", lines.summary()));
         accounts.extend(lines.describe_unneeded());
         if let Some(unreadable) = lines.describe_unreadable() {
-            measured.warn(format!("{prefix}{unreadable}"));
+            measured.leave_out(format!("{prefix}{unreadable}"));
         }
     }
 

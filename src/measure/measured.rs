@@ -36,6 +36,8 @@ pub(crate) struct Measured {
     pub(crate) notes: Vec<String>,
     /// What was left out or guessed in this file. Warnings also reach the terminal.
     pub(crate) warnings: Vec<String>,
+    /// The warnings about measurements that were left out. With any, a validation can't pass.
+    pub(crate) omissions: Vec<String>,
 }
 
 impl Measured {
@@ -47,10 +49,22 @@ impl Measured {
         self.warnings.push(warning.into());
     }
 
+    /// Warns that the file has measurements which are not used.
+    pub(crate) fn leave_out(&mut self, warning: impl Into<String>) {
+        let warning = warning.into();
+        self.warn(&warning);
+        self.omissions.push(warning);
+    }
+
     /// Adds times, if there are any.
     pub(crate) fn add_times(&mut self, kind: TimeKind, of: Group, values: Option<Distribution>) {
         if let Some(values) = values {
-            self.times.push(Times { kind, of, values });
+            self.times.push(Times {
+                kind,
+                of,
+                row: None,
+                values,
+            });
         }
     }
 
@@ -129,6 +143,8 @@ impl Operation {
 pub(crate) struct Times {
     pub(crate) kind: TimeKind,
     pub(crate) of: Group,
+    /// See [`Observation::row`].
+    pub(crate) row: Option<String>,
     pub(crate) values: Distribution,
 }
 

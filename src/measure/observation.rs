@@ -17,16 +17,20 @@ pub struct Observation {
     pub metric: &'static str,
     /// The statistic: `p50`, `mean`, `rate`, …
     pub stat: String,
+    /// Its time, instance or number, if a table has several rows for the same requests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub row: Option<String>,
     /// The value in the unit of the metric. It has no interval if the number of samples is unknown.
     pub estimate: Estimate,
 }
 
 impl Observation {
-    /// Whether both have the same metric, location and operation.
+    /// Whether both have the same metric, location, operation and row.
     pub(crate) fn is_alike(&self, other: &Observation) -> bool {
         self.metric == other.metric
             && self.operation == other.operation
             && self.location == other.location
+            && self.row == other.row
     }
 
     /// The unit of the value, as in `edgelag list metrics`.
@@ -45,6 +49,7 @@ impl Observation {
             operation: OpKind::Read.name(),
             metric: metric.name(),
             stat: "rate".to_owned(),
+            row: None,
             estimate,
         }
     }

@@ -20,6 +20,8 @@ pub struct Observations {
     pub values: Vec<Observation>,
     /// What was left out or assumed. They contain no hidden characters.
     pub warnings: Vec<String>,
+    /// Those of the warnings that say which measurements are not among the values.
+    pub omissions: Vec<String>,
 }
 
 /// The values of files that were read for a [`Purpose::Validation`]. A file without places has the
@@ -48,6 +50,7 @@ pub fn observations(
         }
         all.values.extend(values);
         all.warnings.extend(source.warnings());
+        all.omissions.extend(source.omissions());
     }
     Ok(all)
 }
@@ -58,11 +61,14 @@ fn values_of(source: &mut Source) -> Vec<Observation> {
     let mut values = Vec::new();
     let mut assumptions = BTreeSet::new();
 
-    for times in &measured.times {
-        if times.kind == TimeKind::Service {
-            assumptions.insert("its times are not compared, because the network is not in them");
-            continue;
-        }
+    if measured.times.iter().any(|it| it.kind == TimeKind::Service) {
+        measured.leave_out("its times are not compared, because the network is not in them");
+    }
+    for times in measured
+        .times
+        .iter()
+        .filter(|it| it.kind != TimeKind::Service)
+    {
         if times.kind == TimeKind::Unknown {
             assumptions.insert("edgelag assumes that clients measured these times");
         }
@@ -87,6 +93,7 @@ fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
             operation: times.of.operation.simulated().name(),
             metric: MetricName::Latency.name(),
             stat: statistic.name,
+            row: times.row.clone(),
             estimate: nanos.in_unit(1e9).estimate,
         }
     })

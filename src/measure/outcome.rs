@@ -91,12 +91,14 @@ impl OutcomeCounts {
         let failed: f64 = by_group.values().map(|counts| counts.failed).sum();
         let client_errors: f64 = by_group.values().map(|counts| counts.client_errors).sum();
 
-        for (count, what) in [(failed, "failed"), (client_errors, "have a status 4xx")] {
-            if count > 0.0 {
-                measured.warn(format!(
-                    "{count:.0} of {total:.0} requests {what}; their times are left out"
-                ));
-            }
+        let describe = |count: f64, what| {
+            format!("{count:.0} of {total:.0} requests {what}; their times are left out")
+        };
+        if failed > 0.0 {
+            measured.warn(describe(failed, "failed"));
+        }
+        if client_errors > 0.0 {
+            measured.leave_out(describe(client_errors, "have a status 4xx"));
         }
         if purpose == Purpose::Calibration {
             return;

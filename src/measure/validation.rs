@@ -73,19 +73,6 @@ impl Validated {
             predicted,
         }
     }
-
-    /// Whether the values would differ, had enough operations been simulated to bound the prediction.
-    fn awaits_more_trials(&self) -> bool {
-        if is_bounded(&self.predicted) {
-            return false;
-        }
-        let as_it_stands = Estimate {
-            interval: None,
-            ..self.predicted
-        };
-        let tolerance = tolerance(&self.measured, &self.predicted);
-        judge(&self.measured.estimate, &as_it_stands, tolerance) == Conformity::Fail
-    }
 }
 
 /// The difference that does not matter, in the unit of the values.
@@ -247,6 +234,8 @@ pub(crate) struct Validation {
     pub values: Vec<Validated>,
     /// The values without one, such as the latency at a location without clients.
     pub(crate) unpredicted: Vec<Observation>,
+    /// What the files have measured besides.
+    pub(crate) omissions: Vec<String>,
 }
 
 impl Validation {
@@ -258,32 +247,13 @@ impl Validation {
         }
     }
 
-    /// A simulation fits if it predicts each value, nothing differs or looks as if it did, and at
-    /// least half of the values of each metric, operation and location have enough samples.
+    /// A simulation fits if every measured value was compared, and agrees.
     pub(crate) fn verdict(&self) -> Conformity {
-        let values = &self.values;
-        if values.iter().any(|value| value.verdict == Conformity::Fail) {
-            return Conformity::Fail;
-        }
-        if values.is_empty() || !self.unpredicted.is_empty() {
-            return Conformity::Inconclusive;
-        }
-        if values.iter().any(Validated::awaits_more_trials) {
-            return Conformity::Inconclusive;
-        }
-
-        let mut groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
-        if groups.all(mostly_agree) {
-            Conformity::Pass
-        } else {
-            Conformity::Inconclusive
+        let is_complete = self.unpredicted.is_empty() && self.omissions.is_empty();
+        match self.values.iter().map(|value| value.verdict).max() {
+            Some(Conformity::Fail) => Conformity::Fail,
+            Some(Conformity::Pass) if is_complete => Conformity::Pass,
+            _ => Conformity::Inconclusive,
         }
     }
-}
-
-fn mostly_agree(values: &[Validated]) -> bool {
-    let agreeing = values
-        .iter()
-        .filter(|value| value.verdict == Conformity::Pass);
-    2 * agreeing.count() >= values.len()
 }

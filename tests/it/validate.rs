@@ -623,6 +623,7 @@ fn with_margin(millis: f64, margin: f64) -> Estimate {
 /// The verdict on a measured latency if 182 ± 5 ms are predicted.
 fn verdict_beside_182_ms(millis: f64, margin: f64) -> Conformity {
     let measured = Observation {
+        row: None,
         location: "IAD".to_owned(),
         operation: "write",
         metric: "latency",
@@ -651,7 +652,7 @@ fn percentiles_and_means_have_intervals() {
     let [p10, p50, p90, p99] = scores.map(|score| 10.0 * (sigma * score).exp());
     let mean = 10.0 * (sigma * sigma / 2.0).exp();
     let text = format!(
-        "operation,count,p10,p50,p90,p99,mean\nread,10000,{p10},{p50},{p90},{p99},{mean}\n"
+        "operation,count,p10_ms,p50_ms,p90_ms,p99_ms,mean_ms\nread,10000,{p10},{p50},{p90},{p99},{mean}\n"
     );
     let found = observed(&text);
     let median = 1.96 * sigma * 0.005 / 0.398_942;
@@ -670,19 +671,19 @@ fn percentiles_and_means_have_intervals() {
     }
 }
 
-/// The name of a column and all its rows say what its numbers are, not a single cell.
+/// The name of a column says what its bare numbers are, whatever their size.
 #[test]
 fn columns_have_counts_percentages_or_shares() {
     let cases = [
         ("location,requests,stale_pct\nSIN,1000,0.5", 0.005),
         ("location,count,stale_percent\nSIN,1000,0.5", 0.005),
         ("location,requests,hit_pct\nSIN,1000,97", 0.97),
-        ("location,hit rate\nSIN,97\nSIN,1", 0.49),
+        ("location,hit rate (%)\nSIN,1", 0.01),
         ("location,requests,hit rate\nSIN,1000,1", 1.0),
         ("location,requests,cache hits\nSIN,1000,1", 0.001),
         ("location,stale reads,reads\nSIN,1,1000", 0.001),
         ("location,stale reads,reads\nSIN,1 %,1000", 0.01),
-        ("location,count,stale\nSIN,1000,0.25", 0.25),
+        ("location,count,stale_rate\nSIN,1000,0.25", 0.25),
     ];
     for (text, expected) in cases {
         let found = observed(text);
@@ -735,4 +736,27 @@ fn a_lost_line_end_does_not_hide_a_stale_read() {
 error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 
 "#]]);
+}
+
+/// The store always responds in 90 ms to Singapore.
+#[test]
+fn only_a_complete_agreement_passes() {
+    let scenario = SCENARIO
+        .replace("read.exponential.mean", "read")
+        .replace("201s", "21s");
+    for (columns, rows, code) in [
+        ("p99_ms", "90,90", 0),
+        ("p99_ms", "90,90\nSIN,90000,90,90", 0),
+        ("p99_ms", "20,20\nSIN,90000,160,160", 1),
+        ("error_rate", "90,0", 0),
+        ("error_rate", "90,0.4", 1),
+        ("p99_ms,p999_ms", "90,90,9000", 3),
+        ("queue_p99_ms", "90,90", 3),
+    ] {
+        let table = format!("location,count,p50_ms,{columns}\nSIN,90000,{rows}\n");
+        let folder = Folder::empty()
+            .file("a.toml", &scenario)
+            .file("a.csv", &table);
+        folder.edgelag("validate a.toml a.csv").run().exits(code);
+    }
 }

@@ -2,6 +2,7 @@
 
 use edgelag_base::dist::PercentileKey;
 use edgelag_model::case::{Metric, MetricName, Stat};
+use edgelag_scenario::text::escape;
 
 use crate::observation::Observation;
 use crate::validation::{Conformity, Validated};
@@ -83,10 +84,11 @@ impl<'v> Group<'v> {
             return measured_name(self.first()).replace(" p50", "");
         }
 
-        match self.location() {
+        let name = match self.location() {
             "" => format!("{}s", self.operation()),
             location => format!("{}s in {location}", self.operation()),
-        }
+        };
+        with_row(&name, self.first())
     }
 
     fn first(self) -> &'v Observation {
@@ -107,6 +109,7 @@ pub(super) fn measured_name(measured: &Observation) -> String {
     let stat = &measured.stat;
     let what = match Metric::from_name(measured.metric).map(|metric| metric.id) {
         Some(MetricName::Latency) => format!("{} {stat}", measured.operation),
+        Some(MetricName::ErrorRate) => format!("{} error rate", measured.operation),
         Some(MetricName::StaleRate) => "stale reads".to_owned(),
         Some(MetricName::TVisibility) => format!("write visible {stat}"),
         _ => format!(
@@ -115,5 +118,12 @@ pub(super) fn measured_name(measured: &Observation) -> String {
             stat.replace("rate", "")
         ),
     };
-    format!("{} {what}", measured.location).trim().to_owned()
+    with_row(format!("{} {what}", measured.location).trim(), measured)
+}
+
+fn with_row(name: &str, measured: &Observation) -> String {
+    match &measured.row {
+        Some(row) => format!("{name} ({})", escape(row)),
+        None => name.to_owned(),
+    }
 }

@@ -47,6 +47,7 @@ pub(crate) fn validation_json(validation: &Validation) -> String {
         "sentences": sentences(validation),
         "values": validation.values,
         "unpredicted": validation.unpredicted,
+        "omissions": validation.omissions,
     });
     format!("{document:#}\n")
 }
@@ -65,6 +66,13 @@ fn sentences(validation: &Validation) -> Vec<String> {
             ),
             "Give the scenario clients that do these operations there, and more than one trial."
                 .to_owned(),
+        ],
+        Conformity::Inconclusive if !validation.omissions.is_empty() => vec![
+            format!(
+                "It is unknown whether the simulation fits: not all measurements were compared. Of \
+                 the rest, {counts}."
+            ),
+            validation.omissions.join("; "),
         ],
         Conformity::Inconclusive => vec![
             format!("Too few samples to tell whether the simulation fits: {counts}."),

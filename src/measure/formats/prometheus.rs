@@ -420,7 +420,7 @@ fn first_histogram<'s>(
             .iter()
             .map(|(name, value)| format!("{name}={value}"))
             .join(", ");
-        measured.warn(format!(
+        measured.leave_out(format!(
             "{} of {} series are left out, such as {{{}}}: only one histogram is read",
             others.len(),
             all.len(),

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use crate::distribution::{Distribution, Quantile};
 use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation, TimeKind};
+use crate::measured::{Group, Measured, Operation, Purpose, TimeKind};
 use crate::reading::{Format, Input, Reading};
 use crate::text::Skip;
 use crate::text::number::{MILLISECOND, duration};
@@ -61,6 +61,9 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         Ok(())
     });
 
+    if input.purpose == Purpose::Validation && lines.unneeded() > 0 {
+        measured.leave_out("commands that neither read nor write a key are left out");
+    }
     measured.note(
         "a fixed number of clients ran one test after the other: there is no rate and no share of \
          reads",

@@ -76,7 +76,7 @@ fn with_times<'l>(
     }
 
     if without_time > 0 && !requests.is_empty() {
-        measured.warn(format!(
+        measured.leave_out(format!(
             "{without_time} of {} answered requests have no time",
             without_time + requests.len()
         ));

@@ -49,6 +49,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let Observations {
         values: mut observations,
         warnings,
+        omissions,
     } = observations(files, &places).map_err(CliError::user)?;
     for observation in &mut observations {
         // A value without a location is about all locations together.
@@ -83,7 +84,10 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
 
     print_warnings(&warnings);
     print_warnings(&locator.warnings());
-    let compared = compare(predictions)?;
+    let compared = Validation {
+        omissions,
+        ..compare(predictions)?
+    };
     write_card(args, chart.as_ref(), &subject.loaded, &compared)?;
     Ok(exit_code(compared.verdict()))
 }

@@ -53,7 +53,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     })?;
 
     let mut measured = Measured::default();
-    windows.add_to(&mut measured);
+    windows.add_to(&mut measured, input.purpose)?;
     Ok(Reading::new(lines, measured))
 }
 
@@ -83,7 +83,11 @@ impl Datapoint {
         }
 
         let weight = self.sample_count.map_or(Weight::Unknown, Weight::Count);
-        let window = Window { values, weight };
+        let window = Window {
+            values,
+            weight,
+            ..Window::default()
+        };
         window.check()?;
         Ok(window)
     }

@@ -1,14 +1,14 @@
-//! What the columns of a dashboard's table mean, by the words in their names.
+//! What the columns of a dashboard's table mean. Every word of a name must be understood: one that
+//! is ignored could turn `p99_9_ms` into p99, or `queue_p99` into a latency.
 
 use itertools::Itertools;
 
 use edgelag_base::dist::PercentileKey;
-use edgelag_base::parse_measured_nanos;
 
 use super::windows::Measure;
 use crate::measured::Operation;
 use crate::text::Skip;
-use crate::text::number::{MILLISECOND, is_amount};
+use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::table::words;
 
 /// The meaning of a column.
@@ -16,152 +16,173 @@ use crate::text::table::words;
 pub(super) enum Column {
     Place,
     Operation,
-    /// The number or the rate of the requests.
-    Requests,
+    /// One of several servers or processes that share the traffic.
+    Instance,
+    /// When the row was measured.
+    Date,
+    Requests(Scale),
     /// Bare numbers count in `unit` nanoseconds. `GET p99` names its operation.
     Time {
         measure: Measure,
         operation: Option<Operation>,
-        unit: f64,
+        unit: Option<f64>,
     },
-    /// A part of the reads, as a count, a percentage or a share.
-    Part(Measure),
-    OriginRequests,
-    /// When the row was measured.
-    Date,
+    /// Some of the requests, such as the hits.
+    Part(Measure, Scale),
     Unknown,
+}
+
+/// What a number of requests is.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(super) enum Scale {
+    Count,
+    /// Per this many seconds.
+    Per(f64),
+    Share,
+    Percent,
 }
 
 impl Column {
     /// The name is in lower case.
     pub(super) fn named(name: &str) -> Column {
-        let has = |wanted: &[&str]| words(name).any(|word| wanted.contains(&word));
+        let name = with_decimal_points(name)
+            .replace('/', " per ")
+            .replace('%', " percent ");
+        let words: Vec<&str> = words(&name).collect();
 
-        if let Some(measure) = words(name).find_map(measure_of_time) {
-            // The percentile of anything else would pass for a latency.
-            if has(&[
-                "bytes",
-                "size",
-                "kb",
-                "stale",
-                "staleness",
-                "age",
-                "lag",
-                "hit",
-                "origin",
-            ]) {
-                return Column::Unknown;
+        match words[..] {
+            ["location" | "region" | "place" | "site" | "pop" | "colo" | "city" | "zone"] => {
+                Column::Place
             }
-            if measure == Measure::Mean && !is_mean_of_times(name) {
-                return Column::Unknown;
-            }
-            return Column::of_time(name, measure);
-        }
-
-        if has(&["stale"]) {
-            Column::Part(Measure::StaleRate)
-        } else if has(&["hit", "hits"]) {
-            Column::Part(Measure::HitRatio)
-        } else if has(&["origin"]) {
-            Column::OriginRequests
-        } else if has(&[
-            "error", "errors", "failed", "failures", "timeouts", "miss", "misses",
-        ]) {
-            Column::Unknown
-        } else if has(&["operation", "op", "method", "command", "verb"]) {
-            Column::Operation
-        } else if has(&[
-            "location", "region", "place", "site", "pop", "colo", "city", "zone",
-        ]) {
-            Column::Place
-        } else if has(&[
-            "requests", "reqs", "req", "reads", "count", "samples", "n", "rps", "qps", "rate",
-        ]) {
-            Column::Requests
-        } else if ["time", "timestamp", "date", "datetime", "window"].contains(&name) {
-            Column::Date
-        } else {
-            Column::Unknown
+            ["operation" | "op" | "method" | "command" | "verb"] => Column::Operation,
+            ["instance" | "host" | "pod" | "node" | "server"] => Column::Instance,
+            ["time" | "timestamp" | "date" | "datetime" | "window"] => Column::Date,
+            _ => Column::from_time(&words)
+                .or_else(|| Column::from_requests(&words))
+                .unwrap_or(Column::Unknown),
         }
     }
 
-    fn of_time(name: &str, measure: Measure) -> Column {
-        let mut operations = words(name).map(|word| Operation::named(word.trim_end_matches('s')));
+    /// One statistic, and at most one operation and one unit: `GET latency p99 (ms)`.
+    fn from_time(words: &[&str]) -> Option<Column> {
+        const NEUTRAL: [&str; 8] = [
+            "latency",
+            "time",
+            "duration",
+            "request",
+            "response",
+            "elapsed",
+            "percentile",
+            "quantile",
+        ];
 
-        Column::Time {
-            measure,
-            operation: operations.find(|&operation| operation != Operation::Any),
-            unit: unit_in(name).unwrap_or(MILLISECOND),
+        let mut measures = Vec::new();
+        let mut operations = Vec::new();
+        let mut units = Vec::new();
+        for word in words.iter().filter(|word| !NEUTRAL.contains(word)) {
+            if let Some(measure) = measure_of_time(word) {
+                measures.push(measure);
+            } else if let Some(unit) = unit_named(word) {
+                units.push(unit);
+            } else {
+                match Operation::named(word.trim_end_matches('s')) {
+                    Operation::Any => return None,
+                    operation => operations.push(operation),
+                }
+            }
         }
+
+        Some(Column::Time {
+            measure: measures.into_iter().exactly_one().ok()?,
+            operation: operations.into_iter().at_most_one().ok()?,
+            unit: units.into_iter().at_most_one().ok()?,
+        })
+    }
+
+    /// Which requests, and then how they are counted: `cache hit ratio (%)`, `requests/min`.
+    fn from_requests(words: &[&str]) -> Option<Column> {
+        let (part, rest) = match words {
+            ["cache", "hit" | "hits", rest @ ..] | ["hit" | "hits", rest @ ..] => {
+                (Some(Measure::HitRatio), rest)
+            }
+            ["stale", rest @ ..] => (Some(Measure::StaleRate), rest),
+            [
+                "error" | "errors" | "failed" | "failure" | "failures",
+                rest @ ..,
+            ] => (Some(Measure::ErrorRate), rest),
+            ["origin", rest @ ..] => (Some(Measure::OriginRequests), rest),
+            [] => return None,
+            _ => (None, words),
+        };
+        let rest = match rest {
+            [
+                "requests" | "request" | "reqs" | "req" | "reads" | "read" | "ops" | "samples",
+                rest @ ..,
+            ] => rest,
+            _ => rest,
+        };
+
+        let is_share = part.is_some_and(|part| part != Measure::OriginRequests);
+        let scale = match rest {
+            [] | ["count" | "n"] => Scale::Count,
+            ["rate" | "ratio" | "share" | "fraction"] if is_share => Scale::Share,
+            ["rate" | "ratio" | "share", "percent" | "pct"] | ["percent" | "pct"] if is_share => {
+                Scale::Percent
+            }
+            ["rate" | "rps" | "qps"] | ["per", "s" | "sec" | "second"] => Scale::Per(1.0),
+            ["rpm"] | ["per", "min" | "minute"] => Scale::Per(60.0),
+            ["per", "h" | "hour"] => Scale::Per(3_600.0),
+            ["per", "day"] => Scale::Per(86_400.0),
+            _ => return None,
+        };
+        Some(part.map_or(Column::Requests(scale), |part| Column::Part(part, scale)))
     }
 
     /// Whether two columns would compete for the same value.
     pub(super) fn repeats(self, other: Column) -> bool {
-        match (self, other) {
-            (
-                Column::Time {
-                    measure, operation, ..
-                },
-                Column::Time {
-                    measure: other_measure,
-                    operation: other_operation,
-                    ..
-                },
-            ) => measure == other_measure && operation == other_operation,
-            _ => self == other && self != Column::Date,
-        }
+        let without_unit = |column| match column {
+            Column::Time {
+                measure, operation, ..
+            } => Column::Time {
+                measure,
+                operation,
+                unit: None,
+            },
+            Column::Part(measure, _) => Column::Part(measure, Scale::Count),
+            Column::Requests(_) => Column::Requests(Scale::Count),
+            _ => column,
+        };
+        without_unit(self) == without_unit(other)
+            && !matches!(self, Column::Date | Column::Instance)
     }
 
     pub(super) fn has_values(self) -> bool {
-        matches!(
-            self,
-            Column::Time { .. } | Column::Part(_) | Column::OriginRequests
-        )
+        matches!(self, Column::Time { .. } | Column::Part(..))
     }
 }
 
-/// Dashboards average many things, so only a bare `avg`, or one that speaks of time, is a latency.
-fn is_mean_of_times(name: &str) -> bool {
-    const OF_TIMES: [&str; 6] = ["latency", "time", "duration", "response", "elapsed", "rtt"];
-
-    let is_neutral = |word: &str| {
-        let operation = Operation::named(word.trim_end_matches('s'));
-        measure_of_time(word).is_some() || operation != Operation::Any
-    };
-    unit_in(name).is_some()
-        || words(name).any(|word| OF_TIMES.contains(&word))
-        || words(name).all(is_neutral)
+/// Names often can't contain a point, so p99.9 becomes `p99_9`.
+fn with_decimal_points(name: &str) -> String {
+    let mut joined = name.to_owned();
+    for (at, _) in name.match_indices('_') {
+        let is_digit = |c: char| c.is_ascii_digit();
+        if name[..at].ends_with(is_digit) && name[at + 1..].starts_with(is_digit) {
+            joined.replace_range(at..=at, ".");
+        }
+    }
+    joined
 }
 
-/// The unit of time in the name of a column, in nanoseconds. `min` may mean the minimum.
-pub(super) fn unit_in(name: &str) -> Option<f64> {
-    words(name)
-        .rev()
-        .filter(|word| word.starts_with(char::is_alphabetic) && !word.starts_with("min"))
-        .find_map(unit_named)
-}
-
-/// Whether a name says that its column counts per minute, or per a longer period.
-pub(super) fn has_long_period(name: &str) -> bool {
-    const PERIODS: [&str; 9] = [
-        "m", "min", "minute", "h", "hr", "hour", "day", "week", "month",
-    ];
-
-    let name = name.replace('/', " per ");
-    words(&name)
-        .tuple_windows()
-        .any(|(first, second)| first == "per" && PERIODS.contains(&second))
-}
-
+/// In nanoseconds.
 fn unit_named(word: &str) -> Option<f64> {
-    let symbol = match word {
-        "secs" => "s",
-        "millis" | "milliseconds" | "msec" => "ms",
-        "micros" | "microseconds" | "usec" => "us",
-        "nanos" | "nanoseconds" => "ns",
-        _ => word,
-    };
-    parse_measured_nanos(&format!("1{symbol}"), MILLISECOND)
+    Some(match word {
+        "s" | "sec" | "secs" | "seconds" => SECOND,
+        "ms" | "msec" | "millis" | "milliseconds" => MILLISECOND,
+        // The micro sign and the Greek letter are different characters.
+        "us" | "µs" | "μs" | "usec" | "micros" | "microseconds" => MICROSECOND,
+        "ns" | "nanos" | "nanoseconds" => 1.0,
+        _ => return None,
+    })
 }
 
 /// `p99`, `99th`, `median`, `avg`, or `0.99` as a label of Prometheus.
@@ -182,31 +203,34 @@ fn measure_of_time(word: &str) -> Option<Measure> {
     })
 }
 
-/// A number in a cell, such as `8 req/s`, `1.2K`, `97 %` or `1e3`.
+/// The requests in a cell, such as `8 req/s`, `1.2K`, `97%` or `1e3`.
 #[derive(Clone, Copy)]
-pub(super) struct Number {
-    pub(super) value: f64,
-    pub(super) suffix: Suffix,
+pub(super) enum Amount {
+    Count(f64),
+    PerSecond(f64),
+    Share(f64),
 }
 
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Suffix {
-    None,
-    Percent,
-    PerSecond,
-}
+impl Amount {
+    fn new(value: f64, scale: Scale) -> Amount {
+        match scale {
+            Scale::Count => Amount::Count(value),
+            Scale::Per(seconds) => Amount::PerSecond(value / seconds),
+            Scale::Share => Amount::Share(value),
+            Scale::Percent => Amount::Share(value / 100.0),
+        }
+    }
 
-impl Number {
-    /// The cell has a decimal point, if any, and no separators.
-    pub(super) fn parse(cell: &str) -> Result<Number, Skip> {
+    /// The cell has a decimal point, if any, and no separators. A bare number has the `scale` of its
+    /// column.
+    pub(super) fn parse(cell: &str, scale: Scale) -> Result<Amount, Skip> {
         let invalid = || Skip::invalid(cell, "a number");
         let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.');
         let (digits, rest) = cell.split_at(end.unwrap_or(cell.len()));
         if let Ok(value) = cell.parse()
             && is_amount(value)
         {
-            let suffix = Suffix::None;
-            return Ok(Number { value, suffix });
+            return Ok(Amount::new(value, scale));
         }
 
         let rest = rest.trim_start();
@@ -215,10 +239,10 @@ impl Number {
             Some(("M", rest)) => (1e6, rest),
             _ => (1.0, rest),
         };
-        let suffix = match rest.trim_start() {
-            "" => Suffix::None,
-            "%" => Suffix::Percent,
-            "/s" | "req/s" | "ops/s" | "rps" | "qps" | "rd/s" => Suffix::PerSecond,
+        let scale = match rest.trim_start() {
+            "" => scale,
+            "%" => Scale::Percent,
+            "/s" | "req/s" | "ops/s" | "rps" | "qps" | "rd/s" => Scale::Per(1.0),
             _ => return Err(invalid()),
         };
 
@@ -226,6 +250,6 @@ impl Number {
         if !is_amount(value) {
             return Err(invalid());
         }
-        Ok(Number { value, suffix })
+        Ok(Amount::new(value, scale))
     }
 }

@@ -4,15 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use edgelag_base::words::pluralize;
-
-use super::columns::{Column, Number, Suffix, has_long_period, unit_in};
+use super::columns::{Amount, Column, Scale};
 use super::decimal_mark::{DecimalMark, plain};
 use super::windows::{Measure, Weight, Window, Windows};
 use crate::error::Defect;
-use crate::measured::{Group, Measured, Operation, Traffic};
+use crate::measured::{Group, Measured, Operation};
 use crate::reading::{Format, Input, Reading};
-use crate::text::number::{duration, mean_far_from_median, rounded};
+use crate::text::number::{SECOND, duration};
 use crate::text::table::{Row, Table};
 use crate::text::{Skip, excerpt};
 
@@ -43,88 +41,25 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     }
 
     let mut measured = Measured::default();
-    let layout = Layout::of(&table, &mut measured)?;
+    let layout = Layout::new(&table, &mut measured)?;
     let mut windows = Windows::default();
-    let mut rates: BTreeMap<Group, Vec<f64>> = BTreeMap::new();
-    let mut rows_without_requests = 0;
+    let lines = table.read_rows(|row| layout.add(row, &mut windows));
 
-    let lines = table.read_rows(|row| {
-        let row = layout.parse(row)?;
-        if let Weight::Rate(rate) = row.weight {
-            rates.entry(row.group.clone()).or_default().push(rate);
-        }
-        if row.windows.is_empty() {
-            return Err(Skip::Unneeded("no values"));
-        }
-        if matches!(row.weight, Weight::Count(0.0) | Weight::Rate(0.0)) {
-            let mut values = row.windows.values().flat_map(|it| it.values.values());
-            rows_without_requests += usize::from(values.any(|&value| value > 0.0));
-            return Err(Skip::Unneeded("no requests"));
-        }
-        for (operation, window) in row.windows {
-            windows.add(Group::new(row.group.place.as_deref(), operation), window);
-        }
-        Ok(())
-    });
-
-    if rows_without_requests > 0 {
-        measured.warn(format!(
-            "skipped {} with values, but 0 requests",
-            pluralize(rows_without_requests, "row")
-        ));
-    }
-    windows.add_to(&mut measured);
-    add_traffic(rates, &mut measured);
+    windows.add_to(&mut measured, input.purpose)?;
     Ok(Reading::new(lines, measured))
-}
-
-fn add_traffic(rates: BTreeMap<Group, Vec<f64>>, measured: &mut Measured) {
-    let mut traffic = Traffic::of_rates();
-    for (group, rates) in rates {
-        if let Some(averages) = mean_far_from_median(&rates) {
-            measured.warn(format!(
-                "the traffic is uneven: the mean of the rows is {}/s, but the median is {}/s",
-                rounded(averages.mean),
-                rounded(averages.median)
-            ));
-        }
-        traffic.add(group, rates.iter().sum::<f64>() / rates.len() as f64);
-    }
-    measured.traffic = Some(traffic);
 }
 
 /// The meaning of each column.
 struct Layout {
     columns: Vec<Column>,
-    /// For each column, what its bare numbers are if they are parts of the reads.
-    scales: Vec<Scale>,
-    /// Whether the name of the column of requests says that it has rates.
-    has_rates: bool,
     /// `None` if no cell shows it, or if cells disagree.
     decimal_mark: Option<DecimalMark>,
 }
 
-/// How a column states a part of the reads.
-#[derive(Clone, Copy)]
-enum Scale {
-    Share,
-    Percent,
-    Count,
-}
-
-/// What one row says.
-struct ParsedRow {
-    group: Group,
-    weight: Weight,
-    /// Columns can name operations of their own.
-    windows: BTreeMap<Operation, Window>,
-}
-
 impl Layout {
-    fn of(table: &Table, measured: &mut Measured) -> Result<Layout, Defect> {
+    fn new(table: &Table, measured: &mut Measured) -> Result<Layout, Defect> {
         let mut columns: Vec<Column> = Vec::new();
         let mut unused = Vec::new();
-        let mut has_rates = false;
         for name in &table.columns {
             let mut column = Column::named(name);
             if columns.iter().any(|earlier| earlier.repeats(column)) {
@@ -138,152 +73,163 @@ impl Layout {
                 column = Column::Unknown;
             }
 
-            let is_counted = matches!(column, Column::Requests | Column::OriginRequests);
-            if is_counted && has_long_period(name) {
-                let name = excerpt(name);
-                return Err(Defect::Invalid(format!(
-                    "the column `{name}` must have a rate per second, or a count"
-                )));
-            }
-
-            match column {
-                Column::Unknown => unused.push(format!("`{}`", excerpt(name))),
-                Column::Requests => {
-                    has_rates = ["rate", "rps", "qps", "/s", "per"]
-                        .iter()
-                        .any(|mark| name.contains(mark));
-                }
-                _ => {}
+            if column == Column::Unknown {
+                unused.push(format!("`{}`", excerpt(name)));
             }
             columns.push(column);
         }
 
         if !unused.is_empty() {
-            measured.warn(format!(
-                "these columns are not used: {}",
-                unused.iter().join(", ")
-            ));
+            measured.leave_out(format!("these columns are not used: {}", unused.join(", ")));
         }
-        if has_times_without_unit(table, &columns) {
-            measured.warn("edgelag assumes that times without a unit are in ms");
-        }
-
-        let decimal_mark = decimal_mark(table, &columns, has_rates);
-        let scales = (0..columns.len()).map(|at| match columns[at] {
-            Column::Part(_) => Scale::of_column(table, at, decimal_mark),
-            _ => Scale::Share,
-        });
         Ok(Layout {
-            scales: scales.collect(),
+            decimal_mark: decimal_mark(table, &columns),
             columns,
-            has_rates,
-            decimal_mark,
         })
     }
 
-    /// The cell of the column with this meaning, unless either is missing.
-    fn cell<'r>(&self, row: Row<'r>, wanted: Column) -> Option<&'r str> {
-        let at = self.columns.iter().position(|&column| column == wanted)?;
-        row.fields.get(at).filter(|cell| !MISSING.contains(cell))
+    /// The cells of a row that are not missing, each with its meaning.
+    fn cells<'r>(&self, row: Row<'r>) -> impl Iterator<Item = (Column, &'r str)> {
+        let cells = self.columns.iter().copied().zip(row.fields);
+        cells.filter(|(_, cell)| !MISSING.contains(cell))
     }
 
-    fn parse(&self, row: Row) -> Result<ParsedRow, Skip> {
-        let group = Group::new(self.cell(row, Column::Place), self.operation(row)?);
-        let weight = self.weight(row)?;
-        let mut windows: BTreeMap<Operation, Window> = BTreeMap::new();
+    /// The text in the columns with this meaning; empty if there is none.
+    fn text(&self, row: Row, wanted: Column) -> String {
+        self.cells(row)
+            .filter(|&(column, _)| column == wanted)
+            .map(|(_, cell)| cell)
+            .join(" ")
+    }
 
-        for (at, cell) in row.fields.iter().enumerate() {
-            if MISSING.contains(&cell) || !self.columns[at].has_values() {
-                continue;
-            }
-            let cell = &plain(cell, self.decimal_mark)?;
-            let (own_operation, measure, value) = match self.columns[at] {
+    fn add(&self, row: Row, windows: &mut Windows) -> Result<(), Skip> {
+        let operation = self.operation(row)?;
+        let empty = Window {
+            date: self.text(row, Column::Date),
+            instance: self.text(row, Column::Instance),
+            method: self.text(row, Column::Operation),
+            weight: self.weight(row)?,
+            repeats_traffic: false,
+            values: BTreeMap::new(),
+        };
+        if is_total(&empty.instance) {
+            return Err(Skip::invalid(&empty.instance, "one instance"));
+        }
+
+        // A column can name an operation of its own, but the traffic of the row counts once.
+        let mut by_operation = BTreeMap::from([(operation, empty.clone())]);
+        for (column, cell) in self.cells(row) {
+            let (own, measure, value) = match column {
                 Column::Time {
                     measure,
                     operation,
                     unit,
-                } => (operation, measure, duration(cell, unit)?),
-                Column::Part(measure) => (None, measure, self.scales[at].share(cell, weight)?),
-                Column::OriginRequests => {
-                    (None, Measure::OriginRequests, Number::parse(cell)?.value)
-                }
+                } => (operation, measure, self.nanos(cell, unit)?),
+                Column::Part(measure, scale) => (
+                    None,
+                    measure,
+                    self.part(cell, measure, scale, empty.weight)?,
+                ),
                 _ => continue,
             };
-
-            let operation = own_operation.unwrap_or(group.operation);
-            let window = windows.entry(operation).or_insert_with(|| Window {
-                values: BTreeMap::new(),
-                weight,
-            });
+            let window = by_operation
+                .entry(own.unwrap_or(operation))
+                .or_insert_with(|| Window {
+                    repeats_traffic: true,
+                    ..empty.clone()
+                });
             window.values.insert(measure, value);
         }
 
-        for window in windows.values() {
+        for window in by_operation.values() {
             window.check()?;
         }
-        Ok(ParsedRow {
-            group,
-            weight,
-            windows,
-        })
+        let place = self.text(row, Column::Place);
+        for (operation, window) in by_operation {
+            windows.add(Group::new(Some(&place), operation), window);
+        }
+        Ok(())
     }
 
     fn operation(&self, row: Row) -> Result<Operation, Skip> {
-        let Some(cell) = self.cell(row, Column::Operation) else {
-            return Ok(Operation::Any);
-        };
-
+        let cell = &self.text(row, Column::Operation);
         let word = cell.split(' ').next().unwrap_or_default();
         let operation = Operation::named(word.trim_end_matches('s'));
-        let is_total = ["all", "any", "total", "*"].contains(&cell.to_lowercase().as_str());
         match Operation::named(word).min(operation) {
-            Operation::Any if !is_total => Err(Skip::invalid(cell, "a read or a write")),
+            Operation::Any if !cell.is_empty() && !is_total(cell) => {
+                Err(Skip::invalid(cell, "a read or a write"))
+            }
             operation => Ok(operation),
         }
     }
 
     fn weight(&self, row: Row) -> Result<Weight, Skip> {
-        let Some(cell) = self.cell(row, Column::Requests) else {
-            return Ok(Weight::Unknown);
-        };
-
-        let number = Number::parse(&plain(cell, self.decimal_mark)?)?;
-        match number.suffix {
-            Suffix::Percent => Err(Skip::invalid(cell, "a number of requests")),
-            Suffix::None if !self.has_rates => Ok(Weight::Count(number.value)),
-            Suffix::None | Suffix::PerSecond => Ok(Weight::Rate(number.value)),
+        for (column, cell) in self.cells(row) {
+            if let Column::Requests(scale) = column {
+                return match Amount::parse(&plain(cell, self.decimal_mark)?, scale)? {
+                    Amount::Count(count) => Ok(Weight::Count(count)),
+                    Amount::PerSecond(rate) => Ok(Weight::Rate(rate)),
+                    Amount::Share(_) => Err(Skip::invalid(cell, "a number of requests")),
+                };
+            }
         }
+        Ok(Weight::Unknown)
+    }
+
+    fn nanos(&self, cell: &str, unit: Option<f64>) -> Result<f64, Skip> {
+        let nanos = duration(&plain(cell, self.decimal_mark)?, unit.unwrap_or(SECOND))?;
+        if unit.is_none() && nanos > 0.0 && !cell.ends_with(char::is_alphabetic) {
+            return Err(Skip::invalid(
+                cell,
+                "a time with a unit; name its column like `p99_ms`",
+            ));
+        }
+        Ok(nanos)
+    }
+
+    /// The origin requests per second in a cell, or for other measures their share of `all` requests.
+    fn part(&self, cell: &str, measure: Measure, scale: Scale, all: Weight) -> Result<f64, Skip> {
+        let amount = Amount::parse(&plain(cell, self.decimal_mark)?, scale)?;
+        if measure == Measure::OriginRequests {
+            return match amount {
+                Amount::PerSecond(rate) => Ok(rate),
+                _ => Err(Skip::invalid(cell, "a rate; name its column `origin_rps`")),
+            };
+        }
+
+        let share = match (amount, all) {
+            (Amount::Count(0.0) | Amount::PerSecond(0.0), _) => Some(0.0),
+            (Amount::Share(share), _) => Some(share),
+            (Amount::Count(part), Weight::Count(all)) if part.fract() == 0.0 => Some(part / all),
+            (Amount::PerSecond(part), Weight::Rate(all)) => Some(part / all),
+            _ => None,
+        };
+        share.filter(|&share| share <= 1.0).ok_or_else(|| {
+            Skip::invalid(
+                cell,
+                "a part of the row's requests; name its column like `hit_ratio` or `hit_pct`",
+            )
+        })
     }
 }
 
-/// Whether a time has a unit neither in its cell nor in the name of its column.
-fn has_times_without_unit(table: &Table, columns: &[Column]) -> bool {
-    let mut lacks_unit = Vec::new();
-    for (name, column) in table.columns.iter().zip(columns) {
-        lacks_unit.push(matches!(column, Column::Time { .. }) && unit_in(name).is_none());
-    }
-
-    let mut is_found = false;
-    table.read_rows(|row| {
-        for (&lacks_unit, cell) in lacks_unit.iter().zip(row.fields) {
-            is_found |= lacks_unit && cell.ends_with(|c: char| c.is_ascii_digit());
-        }
-        Ok(())
-    });
-    is_found
+fn is_total(cell: &str) -> bool {
+    ["all", "any", "total", "*"]
+        .iter()
+        .any(|total| cell.eq_ignore_ascii_case(total))
 }
 
 /// The mark on which all numbers of a table agree.
-fn decimal_mark(table: &Table, columns: &[Column], has_rates: bool) -> Option<DecimalMark> {
+fn decimal_mark(table: &Table, columns: &[Column]) -> Option<DecimalMark> {
     let mut marks = BTreeSet::new();
     let mut has_count_with_comma = false;
     table.read_rows(|row| {
         for (&column, cell) in columns.iter().zip(row.fields) {
-            if column.has_values() || column == Column::Requests {
+            if column.has_values() || matches!(column, Column::Requests(_)) {
                 marks.extend(DecimalMark::shown_by(cell));
             }
             let is_bare = cell.ends_with(|c: char| c.is_ascii_digit());
-            let is_count = column == Column::Requests && !has_rates && is_bare;
+            let is_count = column == Column::Requests(Scale::Count) && is_bare;
             has_count_with_comma |= is_count && cell.contains(',');
         }
         Ok(())
@@ -294,57 +240,4 @@ fn decimal_mark(table: &Table, columns: &[Column], has_rates: bool) -> Option<De
         return Some(DecimalMark::Point);
     }
     marks.into_iter().exactly_one().ok()
-}
-
-impl Scale {
-    /// The name of a column and all its cells decide, never a single cell.
-    fn of_column(table: &Table, at: usize, decimal_mark: Option<DecimalMark>) -> Scale {
-        let mut numbers = Vec::new();
-        table.read_rows(|row| {
-            numbers.push(Number::parse(&plain(&row.fields[at], decimal_mark)?)?);
-            Ok(())
-        });
-
-        let name = &table.columns[at];
-        let name_has = |marks: &[&str]| marks.iter().any(|mark| name.contains(mark));
-        let has_percent_sign = numbers.iter().any(|it| it.suffix == Suffix::Percent);
-        if has_percent_sign || name_has(&["%", "pct", "percent"]) {
-            return Scale::Percent;
-        }
-
-        let exceeds_one = numbers.iter().any(|it| it.value > 1.0);
-        let has_fractions = numbers.iter().any(|it| it.value.fract() != 0.0);
-        let counts_reads = exceeds_one && name_has(&["hits", "reads"]);
-        let is_relative =
-            name_has(&["rat", "share", "fraction"]) || (has_fractions && !counts_reads);
-        match (is_relative, exceeds_one) {
-            (true, true) => Scale::Percent,
-            (true, false) => Scale::Share,
-            (false, _) => Scale::Count,
-        }
-    }
-
-    /// The share of the reads that a cell stands for.
-    fn share(self, cell: &str, weight: Weight) -> Result<f64, Skip> {
-        let value = Number::parse(cell)?.value;
-        let share = if value == 0.0 {
-            0.0
-        } else {
-            match (self, weight) {
-                (Scale::Share, _) => value,
-                (Scale::Percent, _) => value / 100.0,
-                (Scale::Count, Weight::Count(all) | Weight::Rate(all)) => value / all,
-                (Scale::Count, Weight::Unknown) => {
-                    return Err(Skip::unreadable(
-                        "a count of reads needs the number of all requests",
-                    ));
-                }
-            }
-        };
-
-        if share > 1.0 {
-            return Err(Skip::invalid(cell, "a part of the reads"));
-        }
-        Ok(share)
-    }
 }

@@ -66,10 +66,10 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     );
     if table.further_tables > 0 {
         let tables = table.further_tables + 1;
-        measured.warn(format!("only the first of {tables} tables is used"));
+        measured.leave_out(format!("only the first of {tables} tables is used"));
     }
     if let Some(errors) = input.text.lines().find(|line| reports_errors(line)) {
-        measured.warn(format!("the times hide errors: {}", errors.trim()));
+        measured.leave_out(format!("the times hide errors: {}", errors.trim()));
     }
     Ok(Reading::new(lines, measured))
 }

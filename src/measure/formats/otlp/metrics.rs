@@ -108,7 +108,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     }
     if !export.other_metrics.is_empty() {
         let names = export.other_metrics.iter().map(|name| excerpt(name));
-        measured.warn(format!(
+        measured.leave_out(format!(
             "only the first histogram of times is used, not {}",
             names.take(5).join(", ")
         ));

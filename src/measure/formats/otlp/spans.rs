@@ -205,7 +205,7 @@ fn add_service_times(spans: &Spans, measured: &mut Measured) {
     }
 
     if errors > 0 {
-        measured.warn(format!(
+        measured.leave_out(format!(
             "{errors} spans of the store have errors; their times are left out"
         ));
     }

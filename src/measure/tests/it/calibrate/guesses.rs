@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use edgelag_measure::{MeasurementFile, Places, Purpose, fragment, observations};
+use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
 use edgelag_test_support::measurement_files::line;
 use edgelag_test_support::phrases::assert_says;
 
@@ -13,7 +13,12 @@ use super::{calibrated, try_calibrate};
 fn warnings(texts: &[&str]) -> String {
     let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration);
     let files = texts.iter().map(|text| read(text).unwrap()).collect();
-    fragment(files, &Places::new()).unwrap().warnings.join("\n")
+    let places = [("10.0.0.1", "FRA"), ("10.0.0.2", "SIN")]
+        .map(|(address, at)| (address.to_owned(), at.to_owned()));
+    fragment(files, &Places::from(places))
+        .unwrap()
+        .warnings
+        .join("\n")
 }
 
 /// 10 requests a second for 20 s, each with the fields that its number gives.
@@ -183,30 +188,67 @@ fn bursts_are_reported() {
 fn values_of_no_requests_are_reported() {
     for (row, is_said) in [("SIN,0,900", true), ("SIN,0,0", false), ("SIN,0,", false)] {
         let text = format!("location,count,p50_ms\nFRA,1000,100\n{row}\n");
-        let file = MeasurementFile::read("a", text.as_bytes(), Purpose::Validation).unwrap();
-        assert_eq!(file.lines().unneeded(), 1);
-
-        let said = observations(vec![file], &Places::new()).unwrap().warnings;
-        assert_eq!(said.concat().contains("skipped 1 row"), is_said);
+        let file = MeasurementFile::read("a", text.as_bytes(), Purpose::Validation);
+        assert_eq!(file.is_err(), is_said, "{row}");
     }
 }
 
 #[test]
-fn a_rate_per_minute_is_not_taken_for_one_per_second() {
-    let read = |name: &str| {
-        let text = format!("location,{name},p50_ms\nFRA,600,10\n");
-        MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration)
-    };
-    for name in ["requests_per_minute", "requests per day", "requests/min"] {
-        let error = read(name).expect_err(name).to_string();
-        assert_says(&error, &["a rate per second"]);
+fn rates_are_converted_and_added_over_instances() {
+    for table in [
+        "requests_per_minute,p50_ms\n600,5",
+        "requests/day,p50_ms\n864k,5",
+        "instance,rps,p50_ms\na,4,5\nb,6,5",
+        "method,rps,p50_ms\nGET,9,5\nHEAD,1,5",
+        "operation,rps,p50_ms\nread,9,5\nwrite,1,5\ntotal,10,5",
+        "rps,read_p50_ms,write_p50_ms\n10,5,5",
+        "time,pod,rps,p50_ms\n1,a,4,5\n1,b,4,5\n2,a,6,5\n2,c,6,5",
+    ] {
+        assert_says(&calibrated("a", table), &["\"10/s\""]);
     }
-    assert!(read("requests_per_second").is_ok());
+
+    for unclear in [
+        "rps,p50_ms\n4,5\n6,5",
+        "time,pod,rps,p50_ms\n1,a,4,5\n2,b,6,5",
+    ] {
+        assert!(try_calibrate("a", unclear).is_err(), "{unclear}");
+    }
+}
+
+#[test]
+fn a_column_name_is_parsed_whole_or_not_used() {
+    let table = |name: &str| format!("operation,p50_ms,{name}\nread,5,900\n");
+    for (name, percentile) in [
+        ("p99_9_ms", "p99.9"),
+        ("p99_99_ms", "p99.99"),
+        ("p999_ms", "p99.9"),
+        ("99_9th percentile (ms)", "p99.9"),
+        ("latency_ms_quantile_0_999", "p99.9"),
+    ] {
+        assert_says(
+            &calibrated("a", &table(name)),
+            &[&format!("\"{percentile}\" = \"900ms\"")],
+        );
+    }
+
+    for name in [
+        "p99-9 ms",
+        "queue_p99_ms",
+        "avg_p99_ms",
+        "p99_s_ms",
+        "retry_rate",
+        "hit_bytes",
+    ] {
+        assert_says(
+            &warnings(&[&table(name)]),
+            &[&format!("not used: `{name}`")],
+        );
+    }
 }
 
 #[test]
 fn only_a_mean_of_times_is_a_latency() {
-    let said = |name: &str| warnings(&[&format!("p50_ms,p99_ms,{name}\n10,90,20\n")]);
+    let said = |name: &str| warnings(&[&format!("p50_ms,p99_ms,{name}\n10,90,20ms\n")]);
     for name in ["avg_cpu", "mean connections"] {
         assert_says(&said(name), &[&format!("not used: `{name}`")]);
     }
@@ -216,13 +258,13 @@ fn only_a_mean_of_times_is_a_latency() {
 }
 
 #[test]
-fn times_without_a_unit_are_reported() {
+fn times_without_a_unit_are_rejected() {
     for (text, is_said) in [
         ("p50,p99\n0.35,0.9\n", true),
         ("p50,p99\n0.35s,0.9s\n", false),
         ("p50_s,p99_s\n0.35,0.9\n", false),
     ] {
-        assert_eq!(warnings(&[text]).contains("are in ms"), is_said, "{text}");
+        assert_eq!(try_calibrate("a", text).is_err(), is_said, "{text}");
     }
 }
 

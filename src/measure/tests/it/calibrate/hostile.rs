@@ -31,8 +31,7 @@ fn hidden_characters_in_names_leave_the_result_valid() {
             format!("{name} : 1.5 2.5\n"),
             format!("PING {name} (10.0.0.1)\n64 bytes from a: ttl=61 time=8 ms\n"),
             format!("from,to,rtt_ms\n{name},SIN,5\n"),
-            format!("location,p50,p99,rps\n{name},12,80,5\n"),
-            format!("{name} - - [21/Dec/2026:08:40:09 +0000] \"GET /{name} HTTP/1.1\" 200 512\n"),
+            format!("location,p50_ms,p99_ms,rps\n{name},12,80,5\n"),
         ] {
             let result = calibrated(&name, &text);
             assert!(!result.contains(hidden), "{result}");
