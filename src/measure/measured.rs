@@ -77,12 +77,17 @@ impl Measured {
 
     /// All names and addresses that the user can give a location.
     pub(crate) fn places(&self) -> impl Iterator<Item = &str> {
+        let of_traffic = self.traffic.iter().flat_map(|all| all.by_place.keys());
+        self.measured_places()
+            .chain(of_traffic.filter_map(Option::as_deref))
+    }
+
+    /// The places that have times or round trips.
+    pub(crate) fn measured_places(&self) -> impl Iterator<Item = &str> {
         let of_times = self.times.iter().map(|times| &times.of.place);
         let ends = self.round_trips.iter().map(|trips| &trips.ends);
-        let of_traffic = self.traffic.iter().flat_map(|all| all.by_place.keys());
 
         of_times
-            .chain(of_traffic)
             .filter_map(Option::as_deref)
             .chain(ends.flat_map(|ends| [&*ends.from, &*ends.to]))
     }

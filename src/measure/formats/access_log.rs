@@ -3,7 +3,7 @@
 
 use std::net::IpAddr;
 
-use jiff::Timestamp;
+use edgelag_model::workload::AccessLine;
 
 use crate::measured::{Measured, Operation};
 use crate::outcome::{CacheStatus, Outcome};
@@ -84,18 +84,17 @@ impl Field<'_> {
 impl<'l> Line<'l> {
     fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
         let other_format = || Skip::unreadable("the format is not that of an access log");
-        let (sender, rest) = line.split_once(" [").ok_or_else(other_format)?;
-        let (date, rest) = rest.split_once("] \"").ok_or_else(other_format)?;
-        let (request, rest) = rest.split_once("\" ").ok_or_else(other_format)?;
-        let (status, rest) = rest.split_once(' ').ok_or_else(other_format)?;
+        let line = AccessLine::split(line).ok_or_else(other_format)?;
+        let (status, rest) = line.response.split_once(' ').ok_or_else(other_format)?;
         let (bytes, rest) = rest.split_once(' ').unwrap_or((rest, ""));
 
-        let mut request_words = request.split(' ');
         Ok(Line {
-            client: client_among(sender),
-            at: parse_date(date)?,
-            method: request_words.next().unwrap_or_default(),
-            path: request_words.next(),
+            client: client_among(line.sender),
+            at: line
+                .seconds()
+                .ok_or_else(|| Skip::invalid(line.date, "a date"))? as f64,
+            method: line.method,
+            path: line.path,
             status: status
                 .parse()
                 .map_err(|_| Skip::invalid(status, "a status"))?,
@@ -132,14 +131,6 @@ fn client_among(sender: &str) -> &str {
     let mut words = sender.split(' ');
     let address = words.clone().find(|word| word.parse::<IpAddr>().is_ok());
     address.or(words.next()).unwrap_or_default()
-}
-
-/// Seconds since 1970 of a date such as `21/Dec/2026:08:40:09 +0530`.
-fn parse_date(date: &str) -> Result<f64, Skip> {
-    match Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", date) {
-        Ok(timestamp) if timestamp.as_second() >= 0 => Ok(timestamp.as_second() as f64),
-        _ => Err(Skip::invalid(date, "a date")),
-    }
 }
 
 /// The combined format has the referrer and the user agent in quotes; the common one has neither.

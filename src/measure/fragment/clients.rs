@@ -13,9 +13,6 @@ use crate::measured::{RequestCounts, Traffic};
 use crate::places::{Places, known_location, location};
 use crate::text::number::rounded;
 
-/// A place that is no known location gets a population if it sends this share of the requests.
-const MIN_SHARE_OF_UNKNOWN_PLACE: f64 = 0.05;
-
 /// The traffic of one source, by location.
 struct Populations<'s> {
     source: &'s Source,
@@ -30,9 +27,13 @@ struct Populations<'s> {
 /// Several files can have the same requests, so their rates are not added: the first source with
 /// a location gives its traffic. Traffic without any location only counts if no source has one.
 pub(super) fn write(sources: &[Source], writer: &mut Writer) {
+    let measured: BTreeSet<&str> = sources
+        .iter()
+        .flat_map(|it| it.measured.measured_places())
+        .collect();
     let mut all: Vec<Populations> = sources
         .iter()
-        .filter_map(|source| Populations::of(source, writer.places))
+        .filter_map(|source| Populations::new(source, writer.places, &measured))
         .collect();
     all.sort_by_key(|populations| populations.located.is_empty());
 
@@ -63,9 +64,14 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
 }
 
 impl<'s> Populations<'s> {
-    fn of(source: &'s Source, places: &Places) -> Option<Populations<'s>> {
+    /// An unknown name is a location only if times or round trips were `measured` there. Otherwise it
+    /// is some visitor.
+    fn new(
+        source: &'s Source,
+        places: &Places,
+        measured: &BTreeSet<&str>,
+    ) -> Option<Populations<'s>> {
         let traffic = source.measured.traffic.as_ref()?;
-        let min_requests = MIN_SHARE_OF_UNKNOWN_PLACE * traffic.total();
         let mut populations = Populations {
             source,
             traffic,
@@ -79,7 +85,7 @@ impl<'s> Populations<'s> {
                 continue;
             }
             let location = match place {
-                Some(name) if counts.total() >= min_requests => Some(location(name, places)),
+                Some(name) if measured.contains(name.as_str()) => Some(location(name, places)),
                 Some(name) => known_location(name, places),
                 None => None,
             };

@@ -24,7 +24,7 @@ pub use popularity::{Popularity, PopularitySpec};
 pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
-    BadRow, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine, CompactReader, CompactRows,
-    MANY_ROWS, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec,
-    TraceText, operation_kind, parse_date_time,
+    AccessLine, BadRow, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine, CompactReader,
+    CompactRows, MANY_ROWS, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
+    TraceSpec, TraceText, operation_kind, parse_date_time,
 };

@@ -186,7 +186,11 @@ fn read_trace(
 
     check_rows(&rows, &tally, request)?;
 
-    let coarse_seconds = spread_rounded_times(&mut tally.replayed, request);
+    let coarse_seconds = if rows.has_decimals() {
+        None
+    } else {
+        spread_rounded_times(&mut tally.replayed, request)
+    };
     let kept_rows = finish_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
     let trace = Trace {
         file: file.to_owned(),

@@ -1,8 +1,11 @@
-//! What the logs of CDNs look like, both for traces that replay them and for measurements.
+//! What the logs of CDNs and web servers look like, both for traces that replay them and for
+//! measurements.
 //!
+//! - nginx and Apache: <https://httpd.apache.org/docs/current/logs.html#common>
 //! - CloudFront: <https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/standard-logs-reference.html>
 //! - Cloudflare: <https://developers.cloudflare.com/logs/logpush/logpush-job/datasets/zone/http_requests/>
 
+use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -53,5 +56,45 @@ impl<Number> CloudflareLine<Number> {
         let with_query = self.client_request_uri.as_deref();
         let uri = with_query.or(self.client_request_path.as_deref())?;
         Some(format!("{host}{uri}"))
+    }
+}
+
+/// The parts of a line in the common or the combined log format:
+/// `192.0.2.1 - - [21/Dec/2026:08:40:09 +0530] "GET /a HTTP/1.1" 200 512 "-" "curl"`.
+#[derive(Clone, Copy, Debug)]
+pub struct AccessLine<'l> {
+    /// All that precedes the date: the address, the user, and perhaps a virtual host.
+    pub sender: &'l str,
+    /// Without its brackets.
+    pub date: &'l str,
+    /// Such as `GET`.
+    pub method: &'l str,
+    /// With the query; `None` for a malformed request.
+    pub path: Option<&'l str>,
+    /// The status, the size, and all further fields.
+    pub response: &'l str,
+}
+
+impl<'l> AccessLine<'l> {
+    /// `None` if the line has another format.
+    pub fn split(line: &'l str) -> Option<AccessLine<'l>> {
+        let (sender, rest) = line.split_once(" [")?;
+        let (date, rest) = rest.split_once("] \"")?;
+        let (request, response) = rest.split_once("\" ")?;
+
+        let mut words = request.split(' ');
+        Some(AccessLine {
+            sender,
+            date,
+            method: words.next()?,
+            path: words.next(),
+            response,
+        })
+    }
+
+    /// The date in seconds since 1970; `None` if it is invalid or earlier.
+    pub fn seconds(&self) -> Option<u64> {
+        let timestamp = Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", self.date).ok()?;
+        u64::try_from(timestamp.as_second()).ok()
     }
 }

@@ -1,5 +1,5 @@
-//! Logs of CDNs as traces: the standard logs of CloudFront, and Cloudflare's Logpush files of HTTP
-//! requests.
+//! Logs as traces: access logs of web servers, the standard logs of CloudFront, and Cloudflare's
+//! Logpush files of HTTP requests.
 //!
 //! A CDN collects its log from many servers, so the lines are only roughly in order of time. They
 //! are sorted here, within a window of bounded size.
@@ -14,7 +14,7 @@ use serde_json::Value;
 use edgelag_base::Problem;
 use edgelag_base::limits::TRACE_SORTING_BYTES;
 
-use super::cdn_formats::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
+use super::cdn_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 use super::date_time::parse_date_time;
 use super::lines::{BadRow, LineReader};
 use super::reader::quote_field;
@@ -48,6 +48,7 @@ enum LogFormat {
     /// With the columns of the last `#Fields` line: joined files can have different ones.
     CloudFront(CloudFrontColumns),
     Cloudflare,
+    Access,
 }
 
 /// Reads the requests of a log in order of time.
@@ -83,7 +84,8 @@ impl CdnLog {
         }
 
         let Ok(first) = CloudflareLine::parse(lines.line()) else {
-            return Ok(None);
+            let is_access_log = parse_access_line(lines.line()).is_some();
+            return Ok(is_access_log.then(|| CdnLog::new(LogFormat::Access, false)));
         };
         let has_locations = first.edge_colo_code.is_some();
         Ok(Some(CdnLog::new(LogFormat::Cloudflare, has_locations)))
@@ -136,8 +138,13 @@ impl CdnLog {
 impl LogFormat {
     /// The request on a line; `None` for a line of a header.
     fn parse(&mut self, line: &[u8]) -> Result<Option<LoggedRequest>, Problem> {
-        let LogFormat::CloudFront(columns) = self else {
-            return CloudflareLine::parse(line)?.into_request().map(Some);
+        let columns = match self {
+            LogFormat::CloudFront(columns) => columns,
+            LogFormat::Cloudflare => return CloudflareLine::parse(line)?.into_request().map(Some),
+            LogFormat::Access => {
+                let request = parse_access_line(line).map(Some);
+                return request.ok_or_else(|| Problem::new("it is not a line of an access log"));
+            }
         };
 
         if let Some(names) = line.strip_prefix(FIELDS_DIRECTIVE) {
@@ -149,6 +156,17 @@ impl LogFormat {
         }
         columns.parse(line).map(Some)
     }
+}
+
+fn parse_access_line(line: &[u8]) -> Option<LoggedRequest> {
+    let text = String::from_utf8_lossy(line);
+    let line = AccessLine::split(&text)?;
+    Some(LoggedRequest {
+        time: line.seconds()?.checked_mul(TimeUnit::Seconds.nanos())?,
+        key: line.path.unwrap_or_default().into(),
+        method: line.method.into(),
+        ..LoggedRequest::default()
+    })
 }
 
 /// The positions of the fields in a line of CloudFront, from 0.

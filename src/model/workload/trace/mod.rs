@@ -15,7 +15,7 @@ mod spec;
 mod text;
 mod time_unit;
 
-pub use cdn_formats::{CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
+pub use cdn_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 pub use compact::{CompactReader, CompactRows, MANY_ROWS, ReplayedRow};
 pub use date_time::parse_date_time;
 pub use keys::{RowBlock, TraceKeys};

@@ -70,7 +70,7 @@ impl TraceFormat {
         };
 
         if !spec.header || spec.columns != ColumnsSpec::default() {
-            let problem = Problem::new("it is the log of a CDN, whose fields are known");
+            let problem = Problem::new("it is a log, whose fields are known");
             return Err(problem.help("remove `columns` and `header` from `trace`"));
         }
         let current = LoggedRequest::default();
@@ -99,6 +99,7 @@ impl TraceRows {
             start: reader.start,
             previous_time: None,
             first_unsorted: None,
+            has_decimals: false,
         };
         Ok(TraceRows {
             lines,
@@ -152,7 +153,7 @@ impl TraceRows {
         }
     }
 
-    /// Whether it is the log of a CDN, and not CSV.
+    /// Whether it is a log, and not CSV.
     pub fn is_cdn_log(&self) -> bool {
         matches!(self.format, TraceFormat::Log { .. })
     }
@@ -176,6 +177,11 @@ impl TraceRows {
         self.parser.first_unsorted
     }
 
+    /// Whether any time so far is written with decimals, and so is not rounded to seconds.
+    pub fn has_decimals(&self) -> bool {
+        self.parser.has_decimals
+    }
+
     /// The SHA-256 of the file, after its last row has been read.
     pub fn sha256(&self) -> [u8; 32] {
         self.lines.sha256()
@@ -190,6 +196,7 @@ struct RowParser {
     /// The time in the file of the last valid row.
     previous_time: Option<u64>,
     first_unsorted: Option<u64>,
+    has_decimals: bool,
 }
 
 impl RowParser {
@@ -211,6 +218,7 @@ impl RowParser {
                 quote_field(time_field)
             )));
         }
+        self.has_decimals |= time_field.contains(&b'.');
         row.at = self.time_in_trial(time);
         Ok(row)
     }

@@ -15,8 +15,8 @@ use super::time_unit::TimeUnit;
 #[derive(Clone, PartialEq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TraceSpec {
-    /// CSV file, sorted by time, or a log of CloudFront or Cloudflare; plain or compressed with
-    /// gzip. The path is relative to the scenario.
+    /// CSV file, sorted by time, or a log of nginx, Apache, CloudFront or Cloudflare; plain or
+    /// compressed with gzip. The path is relative to the scenario.
     pub(crate) file: String,
     /// Whether the first line contains column names; default true. Without them, `columns` must
     /// give column numbers.
@@ -34,7 +34,7 @@ pub struct TraceSpec {
     pub(crate) start: Option<String>,
     /// Resolution of the times. Rows with the same time are spread evenly over this period, in the
     /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
-    /// recognised in long traces with reads and writes.
+    /// recognized in long traces with reads and writes, unless they are written with decimals.
     pub(crate) resolution: Option<Span>,
 }
 
