@@ -330,7 +330,7 @@ fn check_rows(
     if let Some(line) = rows.first_unsorted() {
         let message =
             format!("`{file}` is not sorted by time: line {line} is earlier than the one before");
-        let help = if rows.is_cdn_log() {
+        let help = if rows.is_http_log() {
             "sort its lines by time; edgelag sorts only about a million at once".to_owned()
         } else {
             format!("sort it, for example: sort -t, -k1,1 -n {file}")

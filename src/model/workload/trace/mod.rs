@@ -2,24 +2,24 @@
 //! held in memory as a whole. Trials replay the rows in a compact form, or read the file again if it
 //! has too many.
 
-mod cdn_formats;
-mod cdn_log;
 mod compact;
 mod date_time;
 mod header;
+mod http_log;
 mod keys;
 mod lines;
+mod log_formats;
 mod reader;
 mod rows;
 mod spec;
 mod text;
 mod time_unit;
 
-pub use cdn_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 pub use compact::{CompactReader, CompactRows, MANY_ROWS, ReplayedRow};
 pub use date_time::parse_date_time;
 pub use keys::{RowBlock, TraceKeys};
 pub use lines::BadRow;
+pub use log_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 pub use reader::{TraceReader, operation_kind};
 pub use rows::{TraceRow, TraceRows};
 pub use spec::TraceSpec;

@@ -6,8 +6,8 @@ use csv::ByteRecord;
 
 use edgelag_base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 
-use super::cdn_log::{CdnLog, LoggedRequest};
 use super::header::ColumnLayout;
+use super::http_log::{HttpLog, LoggedRequest};
 use super::lines::{BadRow, FieldSplitter, LineReader};
 use super::reader::{TraceReader, operation_kind, quote_field};
 use super::spec::ColumnsSpec;
@@ -51,7 +51,7 @@ enum TraceFormat {
         is_line_pending: bool,
     },
     Log {
-        log: CdnLog,
+        log: HttpLog,
         /// The request from which the last row borrows its key.
         current: LoggedRequest,
     },
@@ -61,7 +61,7 @@ impl TraceFormat {
     /// Recognises the format by the current line, which is the first.
     fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, Problem> {
         let spec = &reader.spec;
-        let Some(log) = CdnLog::open(lines)? else {
+        let Some(log) = HttpLog::open(lines)? else {
             return Ok(TraceFormat::Csv {
                 splitter: Box::new(FieldSplitter::new()),
                 columns: ColumnLayout::new(lines.line(), reader)?,
@@ -154,7 +154,7 @@ impl TraceRows {
     }
 
     /// Whether it is a log, and not CSV.
-    pub fn is_cdn_log(&self) -> bool {
+    pub fn is_http_log(&self) -> bool {
         matches!(self.format, TraceFormat::Log { .. })
     }
 

@@ -14,9 +14,9 @@ use serde_json::Value;
 use edgelag_base::Problem;
 use edgelag_base::limits::TRACE_SORTING_BYTES;
 
-use super::cdn_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 use super::date_time::parse_date_time;
 use super::lines::{BadRow, LineReader};
+use super::log_formats::{AccessLine, CLOUDFRONT_FIELDS, CLOUDFRONT_VERSION, CloudflareLine};
 use super::reader::quote_field;
 use super::time_unit::TimeUnit;
 
@@ -52,7 +52,7 @@ enum LogFormat {
 }
 
 /// Reads the requests of a log in order of time.
-pub(super) struct CdnLog {
+pub(super) struct HttpLog {
     format: LogFormat,
     /// Whether the log names points of presence.
     pub(super) has_locations: bool,
@@ -62,12 +62,12 @@ pub(super) struct CdnLog {
     window_bytes: usize,
 }
 
-impl CdnLog {
+impl HttpLog {
     /// Recognises a log by the current line, which is the first. `None` for any other file.
     ///
     /// # Errors
     /// It is a log of CloudFront without the necessary fields.
-    pub(super) fn open(lines: &mut LineReader) -> Result<Option<CdnLog>, Problem> {
+    pub(super) fn open(lines: &mut LineReader) -> Result<Option<HttpLog>, Problem> {
         if lines.line().starts_with(VERSION_DIRECTIVE) {
             let unreadable = |error: io::Error| Problem::new(error.to_string());
             if !lines.advance().map_err(unreadable)? || !lines.line().starts_with(FIELDS_DIRECTIVE)
@@ -80,19 +80,19 @@ impl CdnLog {
             let columns = CloudFrontColumns::named(names)?;
             let has_locations = columns.location.is_some();
             let format = LogFormat::CloudFront(columns);
-            return Ok(Some(CdnLog::new(format, has_locations)));
+            return Ok(Some(HttpLog::new(format, has_locations)));
         }
 
         let Ok(first) = CloudflareLine::parse(lines.line()) else {
             let is_access_log = parse_access_line(lines.line()).is_some();
-            return Ok(is_access_log.then(|| CdnLog::new(LogFormat::Access, false)));
+            return Ok(is_access_log.then(|| HttpLog::new(LogFormat::Access, false)));
         };
         let has_locations = first.edge_colo_code.is_some();
-        Ok(Some(CdnLog::new(LogFormat::Cloudflare, has_locations)))
+        Ok(Some(HttpLog::new(LogFormat::Cloudflare, has_locations)))
     }
 
-    fn new(format: LogFormat, has_locations: bool) -> CdnLog {
-        CdnLog {
+    fn new(format: LogFormat, has_locations: bool) -> HttpLog {
+        HttpLog {
             format,
             has_locations,
             is_line_pending: true,
