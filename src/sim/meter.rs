@@ -130,6 +130,7 @@ impl<'a> Meter<'a> {
             invoked: read.invoked,
             began: read.since,
             verdict,
+            is_absent: read.snapshot.version.is_absent(),
             first_tier: self.spec.first_rules().map(|_| read.source),
             cause: group.cause(key, read.source, read.snapshot, verdict),
             latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),

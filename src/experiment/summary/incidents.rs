@@ -92,6 +92,11 @@ fn add_outcomes(
 
     let stale = per_trial(&trials, |trial| trial.stale.as_pair());
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
+
+    if op == OpKind::Read && location.is_none() {
+        let not_found = per_trial(&trials, |trial| (trial.not_found, trial.answered));
+        table.add_share(Measure::rate(op, MetricName::NotFound), &not_found);
+    }
 }
 
 fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {

@@ -32,6 +32,8 @@ pub(crate) struct CompletedRead {
     pub(crate) began: Time,
     /// How the returned version compares with the actual commits.
     pub(crate) verdict: Verdict,
+    /// Whether it found no value.
+    pub(crate) is_absent: bool,
     /// How the first tier of caches answered it; `None` without caches.
     pub(crate) first_tier: Option<AnswerSource>,
     /// Why it was stale; `None` if it was fresh.

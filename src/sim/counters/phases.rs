@@ -73,6 +73,7 @@ impl IncidentTally {
         for phase in self.phases_at(read.began) {
             let op = phase.outcomes_mut(location, read.kind);
             op.stale.count_times(read.verdict.is_stale(), read.weight);
+            op.not_found += u64::from(read.is_absent) * read.weight;
             if let Some(cause) = read.cause
                 && read.kind == OpKind::Read
             {
@@ -241,12 +242,15 @@ pub struct PhaseOutcomes {
     pub failed: [u64; Failure::ALL.len()],
     /// The stale versions among those that the operations read.
     pub stale: Fraction,
+    /// How many of those versions had no value.
+    pub not_found: u64,
 }
 
 merge_fields!(PhaseOutcomes {
     answered,
     failed,
-    stale
+    stale,
+    not_found
 });
 
 impl PhaseOutcomes {

@@ -363,6 +363,7 @@ metrics! {
         .means("Share of answered reads that found no value")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .in_phases(RATE)
         .independent_events(Writes)
         .harm(Harm::OnePercent),
 
