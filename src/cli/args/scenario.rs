@@ -110,7 +110,7 @@ pub(crate) struct CasesArgs {
     #[arg(long, alias = "maximise", value_name = "NAME")]
     maximize: Option<String>,
     /// Metrics for the summary to lead with: hit_ratio,read.p99
-    #[arg(long, value_name = "METRIC,...", value_delimiter = ',')]
+    #[arg(long, value_name = "METRIC,...")]
     show: Vec<String>,
     /// Simulated time of each trial: 10min [default: from the scenario's time scales]
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]
@@ -131,7 +131,11 @@ impl CasesArgs {
             require: self.require.clone(),
             minimize: self.minimize.clone(),
             maximize: self.maximize.clone(),
-            show: self.show.clone(),
+            show: self
+                .show
+                .iter()
+                .flat_map(|list| split_metrics(list))
+                .collect(),
             duration: self.duration.clone(),
             ..self.overrides.to_edits()
         }
@@ -174,4 +178,16 @@ fn execution() -> impl TypedValueParser<Value = Execution> {
         "general" => Execution::General,
         _ => Execution::Direct,
     })
+}
+
+/// Splits a list at the commas that are not among the labels of a metric.
+fn split_metrics(list: &str) -> impl Iterator<Item = String> {
+    let mut is_in_labels = false;
+    let is_separator = move |character| {
+        if matches!(character, '{' | '}') {
+            is_in_labels = character == '{';
+        }
+        character == ',' && !is_in_labels
+    };
+    list.split(is_separator).map(str::to_owned)
 }

@@ -75,6 +75,12 @@ pub(super) fn lines(
     } else {
         largest_differences(run, breakdown.unwrap_or(sheet), harm, room)
     };
+
+    // All traffic may fall into one phase, which leaves nothing to compare.
+    if lines.is_empty() && run.asks_nothing() && harm.is_none() {
+        let sheet = breakdown.unwrap_or(sheet);
+        lines = statements(run, sheet.series.iter().map(|it| (sheet, it)).collect());
+    }
     lines.truncate(room);
     lines
 }

@@ -183,8 +183,19 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
         policy += &format!(" (R={}, W={})", sizes.r, sizes.w);
     }
 
-    let replicas = namespace.placement.at.iter().copied();
-    let names = locations(case, replicas).into_iter().sorted().collect_vec();
+    let placement = &namespace.placement;
+    let nodes = placement
+        .replicas()
+        .map(|it| placement.location_of(it))
+        .counts();
+    let names = locations(case, nodes.keys().copied())
+        .into_iter()
+        .zip(nodes.values());
+    let names = names.map(|(name, &count)| match count {
+        1 => name,
+        _ => format!("{name} ({count} nodes)"),
+    });
+    let names = names.sorted().collect_vec();
     let mut phrases = vec![policy, format!("{STORED_IN} {}", list_or_count(&names))];
 
     for tier in Tier::ALL {
