@@ -48,8 +48,8 @@ struct Entry {
     at: Time,
     key: KeyId,
     version: Version,
-    /// Whether a later leader lacked it. It keeps its place, so that positions keep their meaning,
-    /// but nobody waits for it.
+    /// Whether it was overtaken, or a later leader lacked it. It keeps its place, so that positions
+    /// keep their meaning, but nobody waits for it.
     is_dropped: bool,
 }
 
@@ -174,10 +174,9 @@ impl Log {
         };
     }
 
-    /// Appends a change of a replica's data, if the replica leads. A leader that lacks entries is
-    /// only copying them after the loss of its disk.
+    /// Appends a change of a replica's data, if the replica leads.
     pub(super) fn record(&mut self, replica: ReplicaIx, key: KeyId, version: Version, at: Time) {
-        if replica != self.leader || self.position(replica) < self.end() {
+        if !self.can_append(replica) {
             return;
         }
 
@@ -189,6 +188,30 @@ impl Log {
         });
         let end = self.end();
         self.by_key.entry(key).or_default().push(end);
+    }
+
+    /// Appends a write that reaches the leader after a newer one. It changes no data, but it counts
+    /// toward the number of writes by which a follower is behind.
+    pub(super) fn record_overtaken(
+        &mut self,
+        replica: ReplicaIx,
+        key: KeyId,
+        version: Version,
+        at: Time,
+    ) {
+        if self.can_append(replica) && self.position_of(key, version).is_none() {
+            self.entries.push(Entry {
+                at,
+                key,
+                version,
+                is_dropped: true,
+            });
+        }
+    }
+
+    /// A leader that lacks entries is only copying them after the loss of its disk.
+    fn can_append(&self, replica: ReplicaIx) -> bool {
+        replica == self.leader && self.position(replica) == self.end()
     }
 
     /// Moves a replica forward, up to the first entry that it lacks.

@@ -203,6 +203,8 @@ impl Replicas {
         self.change_log(|log, live| {
             if after != before {
                 log.record(replica, key, after, now);
+            } else if version != before {
+                log.record_overtaken(replica, key, version, now);
             }
             log.advance(replica, live.holdings_of(replica));
         });
