@@ -88,18 +88,19 @@ impl PolicyContext<'_> {
 
     /// Stores the version of an exchange at a replica, unless that has a newer one.
     pub(super) fn apply(&mut self, replica: ReplicaIx, exchange: &Exchange) {
-        let key = exchange.key;
-        let held = self
-            .replicas
-            .store(replica, key, exchange.version, self.now);
+        self.store(replica, exchange.key, exchange.version);
+    }
+
+    fn store(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
+        let held = self.replicas.store(replica, key, version, self.now);
         self.effects.push(Effect::Applied { replica, key, held });
     }
 
     /// Handles a request of the coordinator in the usual way: the replica acknowledges
-    /// [`Message::Store`] after applying it, and answers a read with its version.
+    /// a write or repair after applying it, and answers a read with its version.
     pub(super) fn serve(&mut self, replica: ReplicaIx, request: Message, exchange: &Exchange) {
-        let response = if request == Message::Store {
-            self.apply(replica, exchange);
+        let response = if let Some(version) = exchange.version_to_store(request) {
+            self.store(replica, exchange.key, version);
             Message::Stored { by: replica }
         } else {
             Message::ReadReply {
@@ -120,7 +121,7 @@ impl PolicyContext<'_> {
     /// older version.
     pub(super) fn repair_outdated(&mut self, exchange: &Exchange) {
         for replica in exchange.outdated_replicas().iter() {
-            self.send_to(replica, Message::Store);
+            self.send_to(replica, Message::Repair(exchange.version));
         }
     }
 

@@ -17,12 +17,13 @@ pub enum Participant {
 /// A message between participants of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Message {
-    /// Store the version of the exchange. For a write, this is the written version; for a read
-    /// repair, the newest version that the read has found.
+    /// Store the written version.
     Store,
+    /// Read repair: store this version, the newest that the read has found so far.
+    Repair(Version),
     /// Store the version of the exchange, and forward it to the other replicas of the region.
     Relay,
-    /// Acknowledges [`Message::Store`].
+    /// Acknowledges [`Message::Store`] or [`Message::Repair`].
     Stored {
         /// The replica that stored it.
         by: ReplicaIx,

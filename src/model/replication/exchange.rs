@@ -143,6 +143,16 @@ impl Exchange {
         }
     }
 
+    /// The version that a coordinator's message asks a replica to store; `None` for other messages.
+    #[inline]
+    pub fn version_to_store(&self, message: Message) -> Option<Version> {
+        match message {
+            Message::Store | Message::Relay => Some(self.version),
+            Message::Repair(version) => Some(version),
+            _ => None,
+        }
+    }
+
     /// The replica to which a message brings the version of a write; `None` for other messages.
     #[inline]
     fn receiver_of_write(&self, to: Participant, message: Message) -> Option<ReplicaIx> {

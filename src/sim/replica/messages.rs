@@ -234,9 +234,8 @@ impl ReplicaHandler<'_, '_> {
 /// The value that a message of an exchange carries, if any.
 fn value_in(message: Message, running: &RunningExchange) -> Option<SentValue> {
     let is_absent = match message {
-        Message::Store | Message::Relay => running.exchange.version.is_absent(),
         Message::ReadReply { version, .. } => version.is_absent(),
-        _ => return None,
+        _ => running.exchange.version_to_store(message)?.is_absent(),
     };
     Some(SentValue {
         namespace: running.namespace,

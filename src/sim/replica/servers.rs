@@ -134,9 +134,11 @@ impl ReplicaHandler<'_, '_> {
         message: Message,
     ) -> Option<Task> {
         let work = match message {
-            Message::Store | Message::Relay | Message::Spread | Message::Revive(_) => {
-                ServiceKind::ReplicaWrite
-            }
+            Message::Store
+            | Message::Relay
+            | Message::Spread
+            | Message::Repair(_)
+            | Message::Revive(_) => ServiceKind::ReplicaWrite,
             Message::Read | Message::ReadIndex => ServiceKind::ReplicaRead,
             Message::Stored { .. }
             | Message::Apply

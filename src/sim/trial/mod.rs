@@ -341,6 +341,7 @@ impl MemberMessage {
             | Message::Relay
             | Message::Apply
             | Message::Spread
+            | Message::Repair(_)
             | Message::Revive(_) => Leg::WriteRequest,
             Message::Stored { .. } => Leg::WriteAck,
             Message::ReadReply { .. } | Message::ReadIndexReply(_) | Message::LeaderConfirmed => {

@@ -139,8 +139,6 @@ struct MessageReader {
     requests: RequestNumbers,
     /// The versions that writes received from their coordinators.
     issued: BTreeMap<RequestTrace, Version>,
-    /// The newest version that each read has found at replicas.
-    found: BTreeMap<RequestTrace, Version>,
     /// Operations on their way to another location than that of their client: the positions of
     /// their messages.
     redirected: BTreeMap<RequestTrace, usize>,
@@ -177,10 +175,6 @@ impl MessageReader {
                 arrives,
                 payload,
             } => {
-                if let Payload::Member(Message::ReadReply { version, .. }) = payload {
-                    let found = self.found.entry(trace_id).or_insert(version);
-                    *found = version.max(*found);
-                }
                 let delivery = arrives.map_or(Delivery::Lost, Delivery::At);
                 let transit = Transit {
                     from,
@@ -304,11 +298,8 @@ impl MessageReader {
         let issued = self.issued.get(&request).copied();
         match message {
             Message::ReadReply { version, .. } => MessageKind::Answer.with(version),
-            Message::Store | Message::Relay => {
-                // A read can also store the newest version that it has found (read repair).
-                let found = self.found.get(&request).copied();
-                MessageKind::Write.with(issued.or(found))
-            }
+            Message::Store | Message::Relay => MessageKind::Write.with(issued),
+            Message::Repair(found) => MessageKind::Write.with(found),
             Message::Spread => MessageKind::Gossip.with(issued),
             Message::Revive(old) => MessageKind::Gossip.with(old),
             Message::Read | Message::ReadIndex | Message::ConfirmLeader | Message::Pull { .. } => {
