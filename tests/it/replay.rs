@@ -270,6 +270,31 @@ fn rows_of_a_second_are_spread() {
     }
 }
 
+/// Spread over their second, most reads would come after the lag.
+#[test]
+fn times_with_decimals_are_kept() {
+    let text = indoc! {r#"
+        trials = 2
+        duration = "200s"
+        network.rtt.constant = "20ms"
+        [namespace.kv]
+        replicas = ["FRA", "SIN"]
+        replication.primary-backup = { primary = "FRA", lag = "250ms" }
+        [client.users]
+        at = ["SIN", "FRA"]
+        trace = { file = "t.csv", start = "0" }
+    "#};
+
+    let mut trace = "time,key,op,location\n".to_owned();
+    for second in 0..200 {
+        trace += &format!("{second}.000,a,set,FRA\n");
+        trace += &format!("{second}.000,a,get,SIN\n").repeat(9);
+    }
+
+    let scenario = load_with_file(text, &trace);
+    assert_eq!(stale_reads(&first_history(&scenario.cases[0])), 9 * 200);
+}
+
 /// Zero means no TTL.
 #[test]
 fn the_manifest_counts_the_rows_with_a_ttl() {

@@ -147,7 +147,7 @@ fn logs_have_traffic_by_place_and_keys() {
             namespace = "store"
             arrivals.poisson = "3/s"    # 300 requests in 100 s"#},
         "mix = { read = 0.667, write = 0.333 }",
-        r#"own."10.0.0.2" = {}"#,
+        r#"at = "world""#,
         "count = 100",
         r#"size = "512B""#,
     ] {
@@ -198,4 +198,37 @@ fn fping_may_have_many_hosts() {
     let ran = folder.edgelag("calibrate fping.txt").cpu_limit(60).run();
 
     assert_eq!(ran.exits(0).stdout().matches(r#"= "1.5ms""#).count(), HOSTS);
+}
+
+/// One read a second, of seven pages. One visitor sends a tenth of them.
+#[test]
+fn an_ordinary_access_log_is_calibrated_and_replayed() {
+    let mut log = String::new();
+    for second in 0..400 {
+        let visitor = if second % 10 == 0 { 1 } else { second % 200 };
+        let time = format!("10:{:02}:{:02}", second / 60, second % 60);
+        let request = format!("GET /p{} HTTP/1.1", second % 7);
+        log += &format!("192.0.2.{visitor} - - [05/Jan/2026:{time} +0000] \"{request}\" 200 500\n");
+    }
+
+    let store = "trials = 2\nnamespace.store.replicas = ['FRA']";
+    let folder = Folder::empty()
+        .file("access.log", &log)
+        .file(
+            "fitted.toml",
+            format!("extends = 'm.toml'\nduration = '60s'\n{store}"),
+        )
+        .file(
+            "replayed.toml",
+            format!("{store}\nclient.users = {{ at = 'FRA', trace.file = 'access.log' }}"),
+        );
+
+    folder
+        .edgelag("calibrate access.log -o m.toml")
+        .run()
+        .exits(0);
+    for file in ["fitted.toml", "replayed.toml"] {
+        let ran = folder.edgelag(&format!("run {file}")).run().exits(0);
+        assert_says(&ran.stdout(), &["1 read/s", "7 keys"]);
+    }
 }

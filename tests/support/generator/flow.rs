@@ -107,7 +107,11 @@ fn requirement(context: &Context) -> Part {
         fields("requires = 'same'"),
         keep,
     ]);
-    let some = all([version, maybe(35, set("by_version", flag()))]);
+    let some = all([
+        version,
+        maybe(35, set("by_version", flag())),
+        maybe(40, set("fallback", one_of(["primary", "quorum"]))),
+    ]);
     one_of([
         some.clone(),
         some.clone(),

@@ -441,12 +441,16 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> Part {
     set("replication.consensus", settings)
 }
 
-/// The leader at this position among the replicas, and perhaps a witness and a learner.
+/// The leader at this position among the replicas, and perhaps a witness or an arbiter, and a learner.
 fn members(context: &Context, leader: usize) -> Part {
     let mut others = context.replicas.clone();
     let mut members = vec![set("leader", others.remove(leader))];
-    for (role, member) in ["witnesses", "learners"].into_iter().zip(others) {
-        members.push(maybe(40, set(role, vec![member])));
+    let roles: [&[&str]; 2] = [&["witnesses", "arbiters"], &["learners"]];
+    for (roles, member) in roles.into_iter().zip(others) {
+        members.push(maybe(
+            40,
+            one_of(roles.iter().map(|role| set(role, vec![member]))),
+        ));
     }
     all(members)
 }

@@ -68,7 +68,7 @@ fn a_promoted_backup_lacks_the_writes_of_the_lag() {
         .with("timeout = '100ms'")
         .table(
             "fault.outage",
-            "what.replica-down.at = 'a', start = '2s', for = '2s'",
+            "what.replica-down.at = 'a', start = '2s', for = '2s', detection_time = '500ms'",
         )
         .writers("w", "2000/s");
 

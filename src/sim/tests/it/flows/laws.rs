@@ -60,7 +60,9 @@ fn backups_with_log(context: &Context) -> Part {
 }
 
 fn followers_that_answer(context: &Context) -> Part {
-    policy::consensus_with(context, &[Reads::Local]).without("replication.consensus.witnesses")
+    policy::consensus_with(context, &[Reads::Local])
+        .without("replication.consensus.witnesses")
+        .without("replication.consensus.arbiters")
 }
 
 /// A replica applies a log in order, so whoever finds the second write of a change there also finds

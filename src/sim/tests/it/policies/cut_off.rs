@@ -30,7 +30,7 @@ fn cut_off_leader() -> Scenario {
         .clients("writers", "b", "arrivals.every = '100ms', mix.write = 1")
         .table(
             "fault.cut",
-            "what.partition.at = 'a', start = '10s', for = '10s', detection_time = '1h'",
+            "what.partition.at = 'a', start = '10s', for = '10s'",
         );
     load(&text.text())
 }

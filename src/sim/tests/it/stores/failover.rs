@@ -33,8 +33,11 @@ fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
         .writers(writers, "20/s")
 }
 
+/// Detected at once, so that a split brain ends with its partition.
 fn cut_off(text: ScenarioText, locations: &str, at: u32, seconds: u32) -> ScenarioText {
-    let fault = format!("what.partition.at = {locations}, start = '{at}s', for = '{seconds}s'");
+    let fault = format!(
+        "what.partition.at = {locations}, start = '{at}s', for = '{seconds}s', detection_time = '0s'"
+    );
     text.table(&format!("fault.cut{at}"), &fault)
 }
 

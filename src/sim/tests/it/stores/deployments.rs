@@ -1,0 +1,428 @@
+//! Setups from public reports about real deployments. Each test derives the value that it expects.
+
+use edgelag_stats::Estimate;
+use edgelag_test_support::lab::{Finding, agrees_within, rows, run, try_load};
+
+/// Five locations 1 ms apart. `rest` continues the table of the namespace.
+fn scenario(duration: &str, rest: &str) -> String {
+    format!(
+        "trials = 20\nduration = '{duration}'\nnetwork.rtt.constant = '1ms'\n\
+         locations.own = {{ a = {{}}, b = {{}}, c = {{}}, d = {{}}, app = {{}} }}\n\
+         [namespace.kv]\n{rest}"
+    )
+}
+
+fn stale_rate(found: &Finding) -> Estimate {
+    found.read("stale_rate", "rate")
+}
+
+/// The first overall value of a metric.
+#[track_caller]
+fn value(text: &str, metric: &str) -> Estimate {
+    let rows = rows(text);
+    let row = rows
+        .iter()
+        .find(|row| row.metric().name() == metric && row.location().is_none());
+    row.expect("the case has the metric").estimate
+}
+
+#[track_caller]
+fn assert_close(found: Estimate, expected: f64) {
+    agrees_within(0.1, "value", found, expected, 0.01 * expected);
+}
+
+/// A key is written once a second, and `c` needs 0.5 s to store that: 1 − e^(−0.5) are stale.
+#[test]
+fn a_follower_with_a_slow_disk_is_stale() {
+    for options in [
+        "",
+        "learners = ['c']",
+        "replay_lag = '1ms'",
+        "commit_notice = '100ms'",
+    ] {
+        let found = run(&scenario(
+            "100s",
+            &format!(
+                "keys = 10
+                 replicas = ['a', 'b', 'c']
+                 replication.consensus = {{ reads = 'local', {options} }}
+                 [site]
+                 slow = {{ at = 'c', servers = 10, service.write = '500ms' }}
+                 [client]
+                 writers = {{ at = 'a', writes = '10/s' }}
+                 readers = {{ at = 'c', reads = '50/s' }}"
+            ),
+        ));
+        assert_close(stale_rate(&found), 0.395);
+    }
+}
+
+/// Each of 50 writes a second takes 8 ms, exactly once: also by gossip, and after an outage.
+#[test]
+fn a_replica_bears_the_load_of_all_writes() {
+    let outage = "[fault]\nf = { what.replica-down.at = 'd', start = '5s', for = '10s' }";
+    for (policy, fault) in [
+        ("consensus.learners = ['d']", ""),
+        ("gossip = { every = '100ms', fan_out = 3 }", ""),
+        ("consensus.learners = ['d']", outage),
+        ("primary-backup.lag = '1s'", outage),
+        ("multi-primary = {}", outage),
+    ] {
+        let text = scenario(
+            "40s",
+            &format!(
+                "keys = 100_000
+                 replicas = ['a', 'b', 'c', 'd']
+                 replication.{policy}
+                 [site]
+                 small = {{ at = 'd', servers = 1, service.write = '8ms' }}
+                 [client]
+                 app = {{ at = 'a', writes = '50/s' }}
+                 {fault}"
+            ),
+        );
+        assert_close(run(&text).site("d", "utilization", "rate"), 0.4);
+    }
+}
+
+/// A key is written every 100 s and lags by 30 s, so 1 − e^(−0.3) = 26% are stale while the link
+/// works. Each failure adds little more than a second.
+#[test]
+fn a_flapping_link_makes_no_replica_fresher() {
+    for policy in [
+        "primary-backup = { fan_out = 'log', lag = '30s' }",
+        "primary-backup = { lag.uniform = { min = '29s', max = '31s' } }",
+        "primary-backup = { fan_out.tree = 1, lag = '15s' }",
+        "multi-primary.lag = '30s'",
+        "consensus = { reads = 'local', per_replica.c.lag = '30s' }",
+    ] {
+        let found = run(&scenario(
+            "300s",
+            &format!(
+                "keys = 300
+                 replicas = ['a', 'b', 'c']
+                 replication.{policy}
+                 [fault]
+                 f = {{ what.link-down = {{ from = 'a', to = 'c' }}, rate = '6/min', for = '1s' }}
+                 [client]
+                 writers = {{ at = 'a', writes = '3/s' }}
+                 readers = {{ at = 'c', reads = '10/s' }}"
+            ),
+        ));
+        agrees_within(0.1, policy, stale_rate(&found), 0.262, 0.005);
+    }
+}
+
+/// A failover at 60 s loses the writes of the last 30 s, of 100 s in all.
+#[test]
+fn a_catch_up_rescues_no_lagging_write() {
+    let text = scenario(
+        "100s",
+        "keys = 100_000
+         replicas = ['a', 'b']
+         replication.primary-backup = { fan_out = 'log', lag = '30s', promote_after = '2s' }
+         [fault]
+         flap = { what.link-down = { from = 'a', to = 'b' }, start = '55s', for = '1s' }
+         crash = { what.replica-down.at = 'a', start = '60s' }
+         [client]
+         app = { at = 'app', writes = '10/s' }",
+    );
+    assert_close(value(&text, "lost_writes"), 0.3);
+}
+
+/// The empty stand-in responds first to a third of the reads. With R = 2, a home replica has the
+/// value, and with few keys, read repair soon fills the stand-in.
+#[test]
+fn a_stand_in_starts_empty() {
+    for conflicts in ["arrival", "siblings"] {
+        let not_found = |keys: u32, r: u16| {
+            value(
+                &scenario(
+                    "50s",
+                    &format!(
+                        "keys = {keys}
+                         replicas = ['a', 'b', 'c', 'd']
+                         conflicts = '{conflicts}'
+                         service.read.exponential.mean = '300ms'
+                         replication.quorum = {{ n = 3, r = {r}, sloppy = true, hints = {{}}, \
+                             read_repair = 'asynchronous' }}
+                         [fault]
+                         f.what.replica-down.at = 'b'
+                         [client]
+                         app = {{ at = 'app', reads = '40/s' }}"
+                    ),
+                ),
+                "not_found",
+            )
+        };
+
+        assert_close(not_found(1_000_000, 1), 1.0 / 3.0);
+        assert_eq!(not_found(1_000_000, 2).value, 0.0);
+        assert!(not_found(2, 1).value < 0.02);
+    }
+}
+
+/// A new leader is ready within 5 s, but clients learn of it after 30 s. Only the requests of the
+/// last second can wait that long, and a partition loses even those.
+#[test]
+fn clients_switch_after_the_detection_time() {
+    for policy in ["primary-backup.promote_after = '5s'", "consensus = {}"] {
+        for (fault, at, seconds) in [
+            ("replica-down", "app", 29.0),
+            ("replica-down", "b", 29.0),
+            ("partition", "app", 30.0),
+        ] {
+            let found = run(&scenario(
+                "100s",
+                &format!(
+                    "keys = 1000
+                     replicas = ['a', 'b', 'c']
+                     replication.{policy}
+                     timeout = '1s'
+                     [fault]
+                     f = {{ what.{fault}.at = 'a', start = '30s', detection_time = '30s' }}
+                     [client]
+                     app = {{ at = '{at}', arrivals.every = '200ms', mix.write = 1 }}"
+                ),
+            ));
+            assert_close(found.write("error_rate", "rate"), seconds / 100.0);
+        }
+    }
+}
+
+/// The old primary takes writes for the 20 s of the partition and 10 s more. If it is fenced after
+/// 5 s, it stays so, and only 75 s of writes commit.
+#[test]
+fn a_split_brain_outlasts_its_partition_by_the_detection_time() {
+    for (fence, lost) in [("", 0.3), ("fence_after = '5s'", 5.0 / 75.0)] {
+        let text = scenario(
+            "100s",
+            &format!(
+                "keys = 1000
+                 replicas = ['a', 'b', 'c']
+                 replication.primary-backup = {{ promote_after = '5s', {fence} }}
+                 [fault]
+                 f = {{ what.partition.at = 'a', start = '30s', for = '20s', detection_time = '10s' }}
+                 [client]
+                 app = {{ at = 'a', arrivals.every = '100ms', mix.write = 1 }}"
+            ),
+        );
+        assert_close(value(&text, "lost_writes"), lost);
+    }
+}
+
+/// Five idle minutes save 1,800 writes, which cover 8.053/s for five more. In the long run, a quota
+/// rejects the excess, 1 − 6/8.053, whatever its period.
+#[test]
+fn a_quota_saves_one_period_of_capacity() {
+    let errors = |limit: &str, arrivals: &str| {
+        run(&scenario(
+            "10min",
+            &format!(
+                "keys = 1
+                 replicas = ['a']
+                 quota.{limit} = '1800/5min'
+                 [client]
+                 app = {{ at = 'a', mix.write = 1, arrivals.{arrivals} }}"
+            ),
+        ))
+        .write("error_rate", "rate")
+    };
+
+    for limit in ["writes", "writes_per_key"] {
+        let burst = "bursts = { at = ['5min'], for = '5min', rate = '8.053/s' }";
+        assert_eq!(errors(limit, burst).value, 0.0);
+        assert_close(errors(limit, "poisson = '8.053/s'"), 0.255);
+    }
+}
+
+/// With `b` down, a witness completes the majority for a write, but an arbiter only that for a leader.
+#[test]
+fn an_arbiter_votes_but_acknowledges_no_write() {
+    for (role, errors) in [("witnesses", 0.0), ("arbiters", 1.0)] {
+        for down in ["a", "b"] {
+            let found = run(&scenario(
+                "20s",
+                &format!(
+                    "keys = 10
+                     replicas = ['a', 'b', 'c']
+                     replication.consensus.{role} = ['c']
+                     [fault]
+                     f.what.replica-down.at = '{down}'
+                     [client]
+                     app = {{ at = 'c', reads = '5/s', writes = '5/s' }}"
+                ),
+            ));
+            assert_eq!(found.write("error_rate", "rate").value, errors);
+            assert_eq!(found.read("error_rate", "rate").value, 0.0);
+        }
+    }
+}
+
+fn jobs(policy: &str, read: &str) -> String {
+    scenario(
+        "100s",
+        &format!(
+            "keys = 1_000_000
+             replicas = ['a', 'b']
+             replication.{policy}
+             [client.jobs]
+             at = 'a'
+             arrivals.poisson = '20/s'
+             steps = [{{ write = 'kv' }}, {{ read = 'kv', at = 'b', {read} }}]"
+        ),
+    )
+}
+
+/// The lag exceeds 10 ms and a wait of 50 to 200 ms with a probability of
+/// e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 = 13.5%.
+#[test]
+fn a_read_falls_back_to_the_primary() {
+    let text = jobs(
+        "primary-backup.lag.exponential.mean = '60ms'",
+        "after = '10.5ms', fallback = 'primary', \
+         retries = { retries = 1, backoff = '125ms', jitter = '60%' }",
+    );
+    assert_close(value(&text, "flow_fallbacks"), 0.135);
+    assert_eq!(value(&text, "flow_failures").value, 0.0);
+}
+
+/// A write goes to one of two replicas, and their majority is both.
+#[test]
+fn a_read_falls_back_to_a_quorum() {
+    let policy = "quorum = { r = 1, w = 1, writes_to = 'random', reads_to = 'nearest' }";
+    let text = format!("start = 'cold'\n{}", jobs(policy, "fallback = 'quorum'"));
+    assert_close(value(&text, "flow_fallbacks"), 0.5);
+    assert_eq!(value(&text, "flow_failures").value, 0.0);
+
+    let error = try_load(&jobs(policy, "fallback = 'primary'"), "").unwrap_err();
+    assert!(error.contains("has no such read"), "{error}");
+}
+
+#[test]
+fn default_reads_can_be_stale_in_the_region_of_the_leader() {
+    for (system, region) in [
+        (
+            "'dynamodb-mrsc'\nreplication.consensus.reads = 'local'",
+            "aws:us-east-1",
+        ),
+        ("'cosmos-session'", "azure:eastus"),
+    ] {
+        let found = run(&format!(
+            "trials = 4
+             duration = '30s'
+             client.app = {{ at = '{region}', reads = '200/s', writes = '20/s' }}
+             [namespace.kv]
+             keys = 1
+             system = {system}"
+        ));
+        assert!(stale_rate(&found).value > 0.0, "{system}");
+    }
+}
+
+/// A file is requested 2 s before it arrives, and again after 1, 3 and 7 s. That helps only if no tier
+/// keeps the 404 for so long. Other versions of the file have other names, and change nothing.
+#[test]
+fn a_versioned_name_gets_a_cached_not_found() {
+    for keys in ["{ count = 1_000_000, existing = 0 }", "1"] {
+        for (cache, failures) in [
+            ("edge.ttl = '60s'", 1.0),
+            ("edge = { ttl = '1s', negative_ttl = '10s' }", 1.0),
+            ("edge.ttl = '1s', upper = { at = ['b'], ttl = '60s' }", 1.0),
+            ("edge = { ttl = '60s', negative_ttl = '5s' }", 0.0),
+            ("edge = { ttl = '60s', negative = false }", 0.0),
+            ("edge = { ttl = '60s', purge.delay = '4s' }", 0.0),
+        ] {
+            let text = scenario(
+                "60s",
+                &format!(
+                    "keys = {keys}
+                     replicas = ['a', 'b']
+                     replication.primary-backup.lag = '2s'
+                     cache = {{ {cache} }}
+                     [client.upload]
+                     at = 'a'
+                     arrivals.poisson = '1/s'
+                     steps = [{{ write = 'kv' }}, {{ read = 'kv', at = 'b', by_version = true, \
+                         retries = {{ retries = 3, backoff = '1s', jitter = false }} }}]"
+                ),
+            );
+            assert_eq!(
+                value(&text, "flow_failures").value,
+                failures,
+                "{keys} {cache}"
+            );
+        }
+    }
+}
+
+/// A key that is read once an hour is cached for T / (T + 1 h) of the time.
+#[test]
+fn cache_memory_counts_live_entries() {
+    for (rules, bytes) in [("ttl = '1h'", 1e6), ("ttl = '20min'", 0.5e6)] {
+        let text = scenario(
+            "6h",
+            &format!(
+                "keys = {{ count = 2000, size = '1kB' }}
+                 replicas = ['a']
+                 cache.edge = {{ {rules}, capacity.bytes = '1GB' }}
+                 [client]
+                 app = {{ at = 'a', reads = '2000/h' }}"
+            ),
+        );
+        assert_close(value(&text, "cache_bytes"), bytes);
+    }
+}
+
+/// A key with r reads per second is written once in 60 s + 1/r. Hot keys must not expire together,
+/// which a trial of half an expiry would show.
+#[test]
+fn a_store_as_a_cache_is_written_after_each_miss() {
+    for (keys, reads, duration) in [(1_000.0, 10.0, "300s"), (200.0, 100.0, "30s")] {
+        let found = run(&scenario(
+            duration,
+            &format!(
+                "keys = {keys}
+                 replicas = ['a']
+                 [client]
+                 app = {{ at = 'app', reads = '{reads}/s', write_on_miss = '60s' }}"
+            ),
+        ));
+        let writes = keys / (60.0 + keys / reads);
+        agrees_within(
+            0.15,
+            "writes",
+            found.write("throughput", "rate"),
+            writes,
+            0.0,
+        );
+    }
+}
+
+/// The locations are alike, and so are their stale reads, although the writer favors some keys.
+#[test]
+fn no_location_is_home_to_all_hot_keys() {
+    let rows = rows(&scenario(
+        "200s",
+        "keys = { count = 60, popularity.zipf = 1 }
+         replicas = ['d']
+         cache.edge.ttl = '5s'
+         [client]
+         users = { at = ['a', 'b', 'c'], reads = '30/s', keys.at_home = '100%' }
+         admin = { at = 'app', writes = '3/s' }",
+    ));
+
+    let at = |location| {
+        let mut stale = rows
+            .iter()
+            .filter(|row| row.metric().name() == "stale_rate");
+        stale
+            .find(|row| row.location() == Some(location))
+            .expect("it has readers")
+            .estimate
+            .value
+    };
+    for other in ["b", "c"] {
+        assert!((0.8..1.25).contains(&(at("a") / at(other))), "{other}");
+    }
+}

@@ -1,0 +1,175 @@
+//! Properties of the way of a write to a replica, for all policies, with and without faults.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{Failure, KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::inspect::trace_trial;
+use edgelag_sim::{ReplicaChange, StepKind};
+use edgelag_test_support::generator::part::{fields, set};
+use edgelag_test_support::generator::{Feature, Sample, Scenarios, policy};
+
+const DELAY: Span = Span::from_nanos(700_000_000);
+
+/// A replica begins to serve a write.
+#[derive(Debug)]
+struct Arrival {
+    replica: LocationIx,
+    at: Time,
+    coordinator: LocationIx,
+    /// The time since the coordinator accepted the write.
+    age: Span,
+}
+
+/// One key, and nothing before time zero.
+fn scenarios() -> Scenarios {
+    Scenarios::any_policy()
+        .allow(&[
+            Feature::Outages,
+            Feature::Faults,
+            Feature::Failover,
+            Feature::SloppyQuorums,
+            Feature::Merging,
+        ])
+        .replace("namespace.kv.keys", set("count", 1))
+        .with(fields("start = 'cold', warmup = '0s'"))
+}
+
+/// One replica needs [`DELAY`] to store a write, and all others no time.
+fn with_slow_disk() -> Scenarios {
+    scenarios()
+        .with(fields(
+            "site.slow.service.write = '700ms', site.slow.servers = 1000",
+        ))
+        .with_in_context(|context| set("site.slow.at", context.replica()))
+}
+
+/// Leaves out what a new leader takes over, which is part of the time of the failover.
+fn arrivals(sample: &Sample) -> Vec<Arrival> {
+    let case = sample.case();
+    let at = &case.namespaces[0].placement.at;
+    let traced = trace_trial(case, 0, NamespaceIx(0), KeyId(0)).expect("no queue overflows");
+
+    let mut issued = BTreeMap::new();
+    let mut served = BTreeMap::new();
+    let mut arrivals: Vec<Arrival> = Vec::new();
+    for step in traced.trace.steps {
+        match step.what {
+            StepKind::Issued { at, version, .. } => {
+                issued.insert(version, (at, step.at));
+            }
+            StepKind::Applied { replica, held } => {
+                if served.insert(replica, held) != Some(held)
+                    && let Some(&(coordinator, accepted)) = issued.get(&held)
+                {
+                    arrivals.push(Arrival {
+                        replica: at[replica],
+                        at: step.at,
+                        coordinator,
+                        age: step.at.since(accepted),
+                    });
+                }
+            }
+            StepKind::Changed {
+                replica,
+                change: ReplicaChange::Leads,
+            } => {
+                arrivals.retain(|it| (it.replica, it.at) != (at[replica], step.at));
+            }
+            _ => {}
+        }
+    }
+    arrivals
+}
+
+#[test]
+fn no_replica_serves_a_version_before_storing_it() {
+    let mut checked = 0;
+    with_slow_disk().check(200, |sample| {
+        let slow = sample.case().stations[0].at;
+        // Such a coordinator stores a write before it accepts it.
+        let stores_first = sample.case().namespaces[0].policy.coordinator_stores();
+
+        for arrival in arrivals(sample) {
+            if arrival.replica == slow && !(stores_first && arrival.coordinator == slow) {
+                assert!(arrival.age >= DELAY, "{arrival:?}");
+                checked += 1;
+            }
+        }
+    });
+    assert!(checked > 2_000, "{checked}");
+}
+
+#[test]
+fn every_replica_that_stores_a_write_is_charged_for_it() {
+    with_slow_disk().check(200, |sample| {
+        let case = sample.case();
+        let is_counted =
+            |it: &&Arrival| it.replica == case.stations[0].at && it.at <= case.duration;
+        let stored = arrivals(sample).iter().filter(is_counted).count() as u128;
+
+        let charged = sample.trial().stations[0].busy / u128::from(DELAY.as_nanos());
+        assert!(charged >= stored, "{charged} of {stored}");
+    });
+}
+
+#[test]
+fn no_write_reaches_a_replica_sooner_than_its_lag_allows() {
+    let policies: [(policy::Policy, &str); 3] = [
+        (policy::primary_backup, "primary-backup"),
+        (policy::multi_primary, "multi-primary"),
+        (policy::consensus, "consensus"),
+    ];
+
+    for (policy, name) in policies {
+        let table = format!("namespace.kv.replication.{name}");
+        let scenarios = scenarios()
+            .policies(&[policy])
+            .sometimes(Feature::LostDisks, 30);
+
+        let mut checked = 0;
+        scenarios.check(100, |sample| {
+            let sample = sample
+                .without(&format!("{table}.per_replica"))
+                .without(&format!("{table}.lag"))
+                .with(&format!("{table}.lag = '700ms'"));
+            // Followers that poll have no lag.
+            if !sample.is_valid() {
+                return;
+            }
+
+            for arrival in arrivals(&sample)
+                .iter()
+                .filter(|it| it.replica != it.coordinator)
+            {
+                assert!(arrival.age >= DELAY, "{arrival:?}");
+                checked += 1;
+            }
+        });
+        assert!(checked > 1_000, "{name}: {checked}");
+    }
+}
+
+/// At half of its limit, a bucket of 60 is empty with a probability of about e^(−1.26 × 60).
+#[test]
+fn a_steady_load_at_half_of_a_quota_is_not_throttled() {
+    let scenarios = Scenarios::any_policy()
+        .without("client.users.arrivals")
+        .without("client.users.mix")
+        .without("client.users.per_location")
+        .with(fields("client.users.writes = '1/s', duration = '200s'"));
+
+    for limit in [
+        "writes = '60/30s'",
+        "requests = '120/min'",
+        "writes_per_key = '600/5min'",
+    ] {
+        let quota = fields(&format!("namespace.kv.quota.{limit}"));
+        scenarios.clone().with(quota).check(15, |sample| {
+            let trial = sample.trial();
+            let writes = trial.namespaces[0].all.op(OpKind::Write);
+            assert!(writes.started() > 100);
+            assert_eq!(writes.failed[Failure::Throttled as usize], 0);
+        });
+    }
+}
