@@ -194,7 +194,7 @@ impl MissedWrite {
     }
 }
 
-/// Missed writes that have reached a replica, but are not visible yet.
+/// Missed writes that have reached a replica, but are not all stored yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
     pub(crate) responses: Vec<CatchUpResponse>,

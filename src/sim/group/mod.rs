@@ -7,6 +7,7 @@ pub(crate) mod channels;
 pub(crate) mod commits;
 pub(crate) mod confirmations;
 pub(crate) mod in_flight_writes;
+mod journal;
 mod lagging_writes;
 mod lags;
 pub(crate) mod liveness;
@@ -42,6 +43,7 @@ use crate::group::absent_messages::AbsentMessages;
 use crate::group::channels::Channels;
 use crate::group::confirmations::Confirmations;
 use crate::group::in_flight_writes::InFlightWrites;
+use crate::group::journal::Journal;
 use crate::group::lagging_writes::LaggingWrites;
 use crate::group::lags::Lags;
 use crate::group::log_waiters::LogWaiters;
@@ -81,6 +83,8 @@ pub(crate) struct ReplicaGroup<'a> {
     lags: Lags,
     /// Empty unless replicas can have to catch up.
     pub(crate) lagging: LaggingWrites,
+    /// `None` unless a catch-up can replay a log.
+    journal: Option<Journal>,
     pub(crate) unapplied: UnappliedWrites,
     /// The writes that wait for a server or occupy one, if a replica may be offered them again.
     pub(crate) being_stored: FxHashSet<ReceivedWrite>,
@@ -114,6 +118,11 @@ impl<'a> ReplicaGroup<'a> {
         let spec = &trial.case.namespaces[index];
         let replicas = initial_replicas(trial, index);
         let retention = retention.and_then(|rules| Retention::new(rules, spec, &replicas));
+        let clocks = clocks(trial, spec);
+        let replays_log = spec.has_faults
+            && spec.policy.orders_writes()
+            && clocks.is_none()
+            && !spec.conflicts.merges();
         let compares_versions = !matches!(spec.updates, UpdatesSpec::ReadThenWrite);
 
         ReplicaGroup {
@@ -132,9 +141,10 @@ impl<'a> ReplicaGroup<'a> {
             absent: AbsentMessages::default(),
             lags: Lags::default(),
             lagging: LaggingWrites::default(),
+            journal: replays_log.then(Journal::default),
             unapplied: UnappliedWrites::default(),
             being_stored: FxHashSet::default(),
-            clocks: clocks(trial, spec),
+            clocks,
             quota: spec.quota.map(Quota::new),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: Contacts::default(),

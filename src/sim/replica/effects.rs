@@ -111,6 +111,7 @@ impl ReplicaHandler<'_, '_> {
     /// updates the clock of the replica, the trace and the observers.
     pub(super) fn applied(&mut self, applied: Applied) {
         self.wake_after(&applied);
+        self.group.note_in_journal(&applied);
 
         if let Some(clocks) = &mut self.group.clocks {
             clocks.observe(

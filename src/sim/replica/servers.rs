@@ -1,6 +1,6 @@
 //! Requests and messages that need a server at the replica that they reach.
 
-use edgelag_base::{Failure, KeyId, LocationIx, ReplicaIx};
+use edgelag_base::{Failure, LocationIx, ReplicaIx};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
@@ -12,6 +12,8 @@ use super::ReplicaHandler;
 use crate::event::Event;
 use crate::faults::Transmission;
 use crate::faults::connections::patience;
+use crate::group::membership::MissedWrite;
+use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::{ExchangeId, Hold};
 use crate::message::Endpoints;
@@ -92,7 +94,25 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
 
+        // The entries of a log don't overtake those that the replica has missed.
         let at = self.group.placement.at[replica];
+        if let Some(write) = write
+            && self.group.spec.policy.orders_writes()
+            && self.group.leader_of(replica) != Some(replica)
+            && let Some(station) = self.group.spec.station(ServerRole::Replicas, task.work, at)
+            && self.stations.has_background_work(station)
+        {
+            let job = ReplicaJob::Deliver(self.exchanges.hold(id), node, message);
+            self.group.being_stored.insert(write);
+            self.stations.submit_in_background(
+                self.context,
+                station,
+                task,
+                Job::Replica(self.group.index, job),
+            );
+            return;
+        }
+
         match self.submit(id, at, task, |hold| {
             ReplicaJob::Deliver(hold, node, message)
         }) {
@@ -279,9 +299,14 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// Lets the idle servers of a replica store a missed write for each of these keys. Returns how
+    /// Lets the idle servers of a replica store missed writes, which were sent in `term`. Returns how
     /// many of them take time.
-    pub(crate) fn submit_missed(&mut self, replica: ReplicaIx, keys: &[KeyId]) -> usize {
+    pub(crate) fn submit_missed(
+        &mut self,
+        replica: ReplicaIx,
+        writes: &[MissedWrite],
+        term: Term,
+    ) -> usize {
         let work = ServiceKind::ReplicaWrite;
         let at = self.group.placement.at[replica];
         let Some(station) = self.group.spec.station(ServerRole::Replicas, work, at) else {
@@ -295,28 +320,28 @@ impl ReplicaHandler<'_, '_> {
             .named("catch-up")
             .substream(self.context.trial.streams.location(at))
             .substream(self.context.now().label());
-        for (nth, &key) in (0..).zip(keys) {
+        for (nth, write) in (0..).zip(writes) {
             let task = Task {
                 work,
                 rng_stream: stream.substream(nth),
                 priority: priority::WRITE,
                 copies: Copies {
                     namespace,
-                    key,
+                    key: write.key,
                     thinning: 1,
                 },
             };
-            let job = Job::Replica(namespace, ReplicaJob::StoreMissed(replica));
+            let job = Job::Replica(namespace, ReplicaJob::StoreMissed(write.at(replica), term));
             self.stations
                 .submit_in_background(self.context, station, task, job);
         }
-        keys.len()
+        writes.len()
     }
 
     /// Continues after a server has done its part.
     pub(crate) fn finish_job(&mut self, job: ReplicaJob) {
         match job {
-            ReplicaJob::StoreMissed(replica) => self.end_missed_write(replica),
+            ReplicaJob::StoreMissed(write, term) => self.finish_missed_write(write, term),
             ReplicaJob::Coordinate(hold) => self.resume(hold, Self::coordinate),
             ReplicaJob::Deliver(hold, at, message) => {
                 self.leave_server(hold.id(), at, message);
@@ -329,7 +354,7 @@ impl ReplicaHandler<'_, '_> {
     /// Drops a job whose server went down. The sender gets no response.
     pub(crate) fn abort_job(&mut self, job: ReplicaJob) {
         match job {
-            ReplicaJob::StoreMissed(replica) => self.end_missed_write(replica),
+            ReplicaJob::StoreMissed(write, _) => self.end_missed_write(write.replica),
             ReplicaJob::Coordinate(hold) => self.release(hold),
             ReplicaJob::Deliver(hold, at, message) => {
                 self.leave_server(hold.id(), at, message);

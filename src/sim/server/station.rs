@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, StationIx, Time};
+use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Resource;
 use edgelag_model::replication::{Message, Participant};
@@ -14,6 +14,8 @@ use crate::context::Context;
 use crate::counters::StationTally;
 use crate::event::{Event, FetchId, JobId, Waiter};
 use crate::event_queue::Priority;
+use crate::group::terms::Term;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 use crate::oracle::AnswerSource;
 use crate::server::demand::StationDemand;
@@ -56,8 +58,8 @@ pub(crate) enum ReplicaJob {
     Coordinate(Hold),
     /// A member of an exchange handles a message.
     Deliver(Hold, Participant, Message),
-    /// A replica stores a write that it has missed.
-    StoreMissed(ReplicaIx),
+    /// A replica stores a write that it has missed, and that was sent in this term.
+    StoreMissed(ReceivedWrite, Term),
 }
 
 impl Job {
@@ -324,6 +326,10 @@ impl<'a> Stations<'a> {
             Some(station) if self.exist() => self.serve_or_queue(context, station, task, job),
             _ => Submission::Immediate,
         }
+    }
+
+    pub(crate) fn has_background_work(&self, index: StationIx) -> bool {
+        !self.all[index].background.is_empty()
     }
 
     /// Submits a replica's task that gives way to all requests, and is never rejected.

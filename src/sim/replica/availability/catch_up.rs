@@ -1,11 +1,11 @@
 //! Catch-up: replicas that were down or unreachable request the writes that they have missed.
 //!
 //! A replica sends a request (`request_missed`), its source responds (`send_missed`), the replica's
-//! servers store the response (`receive_missed`), and it becomes visible (`apply_missed`). Meanwhile,
+//! servers store the writes in order (`receive_missed`), and it has caught up (`apply_missed`). Meanwhile,
 //! new writes may have to wait (`hold_back`). Writes whose lag is not over follow in further
 //! responses (`send_next_batch`).
 
-use edgelag_base::{KeyId, ReplicaIx, Span, Time};
+use edgelag_base::{ReplicaIx, Span, Time};
 use edgelag_model::faults::LinkEnds;
 use edgelag_model::replication::{ExchangeKind, Message, Participant};
 
@@ -13,6 +13,8 @@ use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::group::ReplicaGroup;
 use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
+use crate::group::terms::Term;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
@@ -194,10 +196,10 @@ impl ReplicaGroup<'_> {
         };
         let now = context.now();
         let missed = self.not_received_from(replica, &sources, now);
-        let keys = self.keys_of_writes(replica, &missed);
-        let writes = keys
-            .iter()
-            .map(|&key| context.trial.stratum_size(self.index, key));
+        let writes = self
+            .writes_to_replay(replica, &missed)
+            .into_iter()
+            .map(|write| context.trial.stratum_size(self.index, write.key));
         let transfer = self.spec.catch_up.transfer_time(writes.sum());
 
         let all_sent = now + (transit.held + transfer);
@@ -207,30 +209,6 @@ impl ReplicaGroup<'_> {
             term: self.term_of(source),
             missed: outage.is_none().then_some(missed),
         })
-    }
-
-    /// The key of each write that a replica needs to get to the `missed` versions. A log contains
-    /// every write of a key; otherwise only the newest one is sent.
-    fn keys_of_writes(&self, replica: ReplicaIx, missed: &[MissedWrite]) -> Vec<KeyId> {
-        let replays_log = self.spec.policy.orders_writes() && self.clocks.is_none();
-        if !replays_log {
-            return missed.iter().map(|write| write.key).collect();
-        }
-
-        let mut received = self.unapplied.newest(&[replica]);
-        for stored in self.membership[replica].transfer.writes() {
-            let newest = received.entry(stored.key).or_insert(stored.version);
-            *newest = stored.version.max(*newest);
-        }
-
-        let mut keys = Vec::new();
-        for &MissedWrite { key, version } in missed {
-            let held = self.replicas.latest_version(replica, key);
-            let newest = received.get(&key).map_or(held, |&it| it.max(held));
-            let count = version.number().saturating_sub(newest.number());
-            keys.extend(std::iter::repeat_n(key, count as usize));
-        }
-        keys
     }
 
     /// Whether a replica is a follower with a replay lag.
@@ -278,12 +256,13 @@ impl ReplicaHandler<'_, '_> {
         if let Some(missed) = &mut response.missed
             && self.group.membership[replica].is_up()
         {
-            // Unless the replica holds new writes back, some have arrived by themselves meanwhile.
-            if !self.group.membership[replica].is_catching_up() {
-                missed.retain(|write| !self.group.has_or_is_storing(write.at(replica)));
+            // Some have arrived by themselves meanwhile.
+            let mut writes = self.group.writes_to_replay(replica, missed);
+            for list in [&mut writes, missed] {
+                list.retain(|write| !self.group.has_or_is_storing(write.at(replica)));
             }
-            let keys = self.group.keys_of_writes(replica, missed);
-            self.group.membership[replica].transfer.unstored += self.submit_missed(replica, &keys);
+            self.group.membership[replica].transfer.unstored +=
+                self.submit_missed(replica, &writes, response.term);
         }
 
         self.group.membership[replica]
@@ -293,7 +272,24 @@ impl ReplicaHandler<'_, '_> {
         self.apply_if_stored(replica);
     }
 
-    /// A server has stored one of the missed writes of a replica, or has lost it in a crash.
+    /// A server has stored a missed write that was sent in this term.
+    pub(crate) fn finish_missed_write(&mut self, write: ReceivedWrite, term: Term) {
+        let replica = write.replica;
+        if self.group.membership[replica].is_up() && term == self.group.term_of(replica) {
+            self.apply_or_queue(write);
+        }
+        self.end_missed_write(replica);
+    }
+
+    fn apply_or_queue(&mut self, write: ReceivedWrite) {
+        if self.group.replays_later(write.replica) {
+            self.queue_for_replay(write, None);
+        } else {
+            self.apply_received(write);
+        }
+    }
+
+    /// One of a replica's missed writes has left its server, stored or lost in a crash.
     pub(crate) fn end_missed_write(&mut self, replica: ReplicaIx) {
         let transfer = &mut self.group.membership[replica].transfer;
         transfer.unstored -= 1;
@@ -315,7 +311,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Makes the writes in a response visible. A replica that is down again ignores it, and sends
+    /// Applies what is left of a response. A replica that is down again ignores it, and sends
     /// another request when it returns.
     fn apply_missed(&mut self, replica: ReplicaIx, response: CatchUpResponse) {
         self.group.membership[replica].close_request();
@@ -332,12 +328,8 @@ impl ReplicaHandler<'_, '_> {
         };
 
         let has_caught_up = !self.group.membership[replica].has_open_requests();
-        if self.group.replays_later(replica) {
-            for write in &missed {
-                self.queue_for_replay(write.at(replica), None);
-            }
-        } else {
-            self.store_missed(replica, &missed);
+        for write in &missed {
+            self.apply_or_queue(write.at(replica));
         }
         if has_caught_up {
             self.group.membership[replica].end_catch_up();

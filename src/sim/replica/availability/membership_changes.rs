@@ -36,7 +36,7 @@ impl ReplicaHandler<'_, '_> {
                 self.group.send_missed(self.context, replica);
             }
             MembershipChange::BatchDue(replica) => {
-                self.group.send_next_batch(self.context, replica)
+                self.group.send_next_batch(self.context, replica);
             }
             MembershipChange::ReceivesMissed(replica) => self.receive_missed(replica),
             MembershipChange::StoredMissed(replica) => self.apply_if_stored(replica),

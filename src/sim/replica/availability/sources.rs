@@ -105,7 +105,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// The leader from which a replica receives writes, if the policy has one.
-    pub(super) fn leader_of(&self, replica: ReplicaIx) -> Option<ReplicaIx> {
+    pub(crate) fn leader_of(&self, replica: ReplicaIx) -> Option<ReplicaIx> {
         self.leader_for(self.placement.at[replica])
     }
 

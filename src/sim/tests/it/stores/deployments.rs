@@ -130,6 +130,32 @@ fn a_catch_up_rescues_no_lagging_write() {
     assert_close(value(&text, "lost_writes"), 0.3);
 }
 
+/// From 30 s on, `b` stores 12.5 writes a second and gets 10, so its backlog of 200 is down to 75 when
+/// the primary fails at 80 s. It stores 25 more until its promotion. A restart costs no progress.
+#[test]
+fn a_catch_up_keeps_what_it_has_stored() {
+    let restart = "restart = { what.replica-down.at = 'b', start = '40s', for = '10ms' }";
+    for more in ["", restart] {
+        let text = scenario(
+            "100s",
+            &format!(
+                "keys = 100
+                 replicas = ['a', 'b']
+                 replication.primary-backup = {{ fan_out = 'log', promote_after = '2s' }}
+                 [site]
+                 slow = {{ at = 'b', servers = 1, service.write = '80ms' }}
+                 [fault]
+                 outage = {{ what.replica-down.at = 'b', start = '10s', for = '20s' }}
+                 crash = {{ what.replica-down.at = 'a', start = '80s' }}
+                 {more}
+                 [client]
+                 app = {{ at = 'app', arrivals.every = '100ms', mix.write = 1 }}"
+            ),
+        );
+        agrees_within(0.1, more, value(&text, "lost_writes"), 0.05, 0.002);
+    }
+}
+
 /// The empty stand-in responds first to a third of the reads. With R = 2, a home replica has the
 /// value, and with few keys, read repair soon fills the stand-in.
 #[test]
