@@ -297,11 +297,19 @@ impl<'a> Faults<'a> {
         !self.is_partitioned(one, other) && !self.is_partitioned(other, one)
     }
 
-    /// Whether a link failure between two locations has ended less than its detection time ago.
-    pub(crate) fn is_healing(&self, one: LocationIx, other: LocationIx, now: Time) -> bool {
+    /// Whether a link failure between two locations has ended `since` some time, and less than its
+    /// detection time ago.
+    pub(crate) fn is_healing(
+        &self,
+        one: LocationIx,
+        other: LocationIx,
+        since: Time,
+        now: Time,
+    ) -> bool {
         self.occurrences.iter().any(|occurrence| {
             let fault = &self.all[usize::from(occurrence.fault)];
-            (occurrence.until..occurrence.until + fault.detection_time).contains(&now)
+            occurrence.until > since
+                && (occurrence.until..occurrence.until + fault.detection_time).contains(&now)
                 && failed_links(fault)
                     .is_some_and(|ends| ends.affects(one, other) || ends.affects(other, one))
         })

@@ -7,7 +7,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Version};
+use edgelag_base::{InitialVersions, KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::replication::Replicas;
 
 use crate::group::ReplicaGroup;
@@ -23,6 +23,8 @@ pub(crate) struct Terms {
     current: Term,
     /// The term in which the leader took over. It has begun the later ones after losses of its disk.
     takeover: Term,
+    /// When that term began.
+    pub(crate) taken_over_at: Time,
     /// The term of each location. Empty if all are in the current one.
     by_location: Vec<Term>,
     old: Vec<OldTerm>,
@@ -82,7 +84,8 @@ impl Terms {
     }
 
     /// Records that the current term is the first one of its leader.
-    pub(crate) fn note_takeover(&mut self) {
+    pub(crate) fn note_takeover(&mut self, now: Time) {
+        self.taken_over_at = now;
         self.takeover = self.current;
     }
 

@@ -33,7 +33,16 @@ impl ReplicaHandler<'_, '_> {
         self.update_log();
 
         for hold in self.group.membership.take_parked() {
-            if !self.exchanges[hold.id()].is_answered {
+            let running = &self.exchanges[hold.id()];
+            if !running.is_answered {
+                // On its way to the same dead node, it would miss a failover.
+                let renewed = self.group.renewed_route(&running.exchange).coordinator();
+                if renewed == running.exchange.coordinator
+                    && !self.group.is_up(Participant::Coordinator, renewed)
+                {
+                    self.group.membership.park(hold);
+                    continue;
+                }
                 self.send_to_coordinator(hold.id());
             }
             self.release(hold);

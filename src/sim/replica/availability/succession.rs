@@ -47,7 +47,7 @@ impl ReplicaGroup<'_> {
         let locations = context.trial.case.locations.len();
         self.terms.begin(ended, locations, &mut self.replicas);
         if self.leader() != Some(leader) {
-            self.terms.note_takeover();
+            self.terms.note_takeover(context.now());
             self.outdated_placement = Some(Box::new(self.placement_of_clients().clone()));
         }
 
@@ -105,7 +105,12 @@ impl ReplicaGroup<'_> {
             context.faults.as_ref().is_none_or(|faults| {
                 faults.are_connected(location, at)
                     && (self.terms.knows_leader(location)
-                        || !faults.is_healing(location, at, context.now()))
+                        || !faults.is_healing(
+                            location,
+                            at,
+                            self.terms.taken_over_at,
+                            context.now(),
+                        ))
             })
         };
         if has_votes || self.leader().is_some_and(reaches) {

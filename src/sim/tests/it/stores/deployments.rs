@@ -229,6 +229,7 @@ fn a_split_brain_outlasts_its_partition_by_the_detection_time() {
                  replication.primary-backup = {{ promote_after = '5s', {fence} }}
                  [fault]
                  f = {{ what.partition.at = 'a', start = '30s', for = '20s', detection_time = '10s' }}
+                 earlier = {{ what.partition.at = 'a', start = '1s', for = '1ms', detection_time = '1h' }}
                  [client]
                  app = {{ at = 'a', arrivals.every = '100ms', mix.write = 1 }}"
             ),
