@@ -114,6 +114,15 @@ enum Bucket {
     WritesPerKey(KeyId),
 }
 
+/// The limits of a quota whose buckets are empty when the clients begin. All others are full.
+#[derive(Clone, Debug, Default)]
+pub struct ExhaustedLimits {
+    /// Those that the keys of a partition share.
+    pub of_partitions: Vec<PartitionLimit>,
+    /// Whether `writes_per_key` is among them.
+    pub of_keys: bool,
+}
+
 /// The state of a quota in one trial, by the generic cell rate algorithm (ITU-T I.371).
 ///
 /// Each limit acts like a server that works at the permitted rate. A request is rejected if that
@@ -121,6 +130,8 @@ enum Bucket {
 #[derive(Debug)]
 pub struct Quota {
     spec: QuotaSpec,
+    exhausted: ExhaustedLimits,
+    exhausted_at: Time,
     /// When the server of each limit would have completed all accepted requests.
     busy_until: FxHashMap<Bucket, Time>,
 }
@@ -130,7 +141,19 @@ impl Quota {
     pub fn new(spec: QuotaSpec) -> Quota {
         Quota {
             spec,
+            exhausted: ExhaustedLimits::default(),
+            exhausted_at: Time::MIN,
             busy_until: FxHashMap::default(),
+        }
+    }
+
+    /// The same quota, but these limits have room for only one request `at` some time.
+    #[must_use]
+    pub fn with_exhausted(self, exhausted: ExhaustedLimits, at: Time) -> Quota {
+        Quota {
+            exhausted,
+            exhausted_at: at,
+            ..self
         }
     }
 
@@ -184,24 +207,40 @@ impl Quota {
         }
 
         for (limit, rate) in limited {
-            self.busy_until
-                .insert(limit, self.next_start(limit, now) + service_time(rate));
+            self.busy_until.insert(
+                limit,
+                self.next_start(limit, rate, now) + service_time(rate),
+            );
         }
         true
     }
 
     fn has_room(&self, limit: Bucket, rate: RateLimit, now: Time) -> bool {
-        let backlog = self.next_start(limit, now).since(now);
-        backlog.as_nanos() as f64 <= (rate.burst() - 1.0) * service_time(rate).as_nanos() as f64
+        self.next_start(limit, rate, now).since(now) <= max_backlog(rate)
     }
 
     /// When the server of a limit would begin a request that arrives now.
-    fn next_start(&self, limit: Bucket, now: Time) -> Time {
+    fn next_start(&self, limit: Bucket, rate: RateLimit, now: Time) -> Time {
         match self.busy_until.get(&limit) {
             Some(&busy_until) => busy_until.max(now),
+            None if self.starts_exhausted(limit) => {
+                (self.exhausted_at + max_backlog(rate)).max(now)
+            }
             None => now,
         }
     }
+
+    fn starts_exhausted(&self, limit: Bucket) -> bool {
+        match limit {
+            Bucket::OfPartition(limit, _) => self.exhausted.of_partitions.contains(&limit),
+            Bucket::WritesPerKey(_) => self.exhausted.of_keys,
+        }
+    }
+}
+
+/// The backlog with which the last request of a burst is accepted.
+fn max_backlog(rate: RateLimit) -> Span {
+    Span::from_nanos_f64((rate.burst() - 1.0) * service_time(rate).as_nanos() as f64)
 }
 
 /// The time for one request at this rate.

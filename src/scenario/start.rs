@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use edgelag_base::dist::Dist;
 use edgelag_base::{LocationIx, NamespaceIx, RateLimit, Span, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Case, KeyMix, Namespace, Population, Resource, Stream};
+use edgelag_model::case::{Case, KeyMix, Namespace, Population, Stream};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
-use edgelag_model::quota::QuotaSpec;
+use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
@@ -40,9 +40,6 @@ const RELAXATION_TIMES: f64 = 5.0;
 /// Closer to saturation, settling times explode, and the estimate of the load is too coarse for them.
 const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 
-/// The load on a quota, as a multiple of its limit, that is assumed where only an upper bound is known.
-const LOAD_BELOW_BOUND: f64 = 1.1;
-
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
 pub(crate) const MAX_SETTLING_TIME: Span = Span::from_nanos(3_650 * 86_400 * 1_000_000_000);
 
@@ -56,6 +53,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
         if can_start_early(case, index) {
             case.namespaces[index].begins = Time::ZERO.earlier_by(lead(case, index));
             expire_initial_values(case, index);
+            exhaust_quota(case, index);
         }
     }
 
@@ -198,17 +196,19 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Span {
         time += until_repair.min(time_to_rewrite(case, index));
     }
 
-    // The bucket of each key starts full.
+    // Even a bucket for one write remembers the last few.
     if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
         let between_writes = 1.0 / limit.as_per_second();
         if between_writes > LAG_SETTLING_TIME.as_secs_f64() {
             time += Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
         }
-
-        let of_hottest = case.write_rate(index) * case.share_of_hottest_key(index, OpKind::Write);
-        time += time_to_drain(limit, (of_hottest * between_writes).min(LOAD_BELOW_BOUND));
     }
-    time
+
+    let of_quota = quota_loads(case, index)
+        .iter()
+        .map(QuotaLoad::settling_time)
+        .max();
+    time + of_quota.unwrap_or_default()
 }
 
 /// Whether a permanent fault may keep writes from a replica that still answers reads.
@@ -266,44 +266,81 @@ fn queue_settling_time(case: &Case) -> Span {
         }
     }
     let of_servers = Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
-    of_servers
-        .max(time_behind_caches(case))
-        .max(quota_settling_time(case))
+    of_servers.max(time_behind_caches(case))
 }
 
-/// The time until the quotas that keys share have used up the burst that they allow at first.
-fn quota_settling_time(case: &Case) -> Span {
-    let mut longest = Span::ZERO;
-    for resource in case.resources() {
-        if let Resource::Quota(index, limit) = resource
-            && let Some(rate) = case.rate_limit(index, limit)
-        {
-            let namespace = &case.namespaces[index];
-            let reads = case.clients(index).map(Population::reads_per_second).sum();
-            let mut load = case.quota_load(index, limit, reads).busy / rate.burst();
-            if namespace.has_caches() || namespace.quota.is_some_and(|it| it.partitions > 1) {
-                load = load.min(LOAD_BELOW_BOUND);
-            }
-            longest = longest.max(time_to_drain(rate, load));
+/// The steady load on one limit of a quota.
+struct QuotaLoad {
+    /// `None` for `writes_per_key`.
+    shared: Option<PartitionLimit>,
+    rate: RateLimit,
+    /// The load on its busiest bucket, as a multiple of `rate`.
+    load: f64,
+    /// Whether buckets may have less, because keys differ or caches take some.
+    is_upper_bound: bool,
+}
+
+fn quota_loads(case: &Case, index: NamespaceIx) -> Vec<QuotaLoad> {
+    let namespace = &case.namespaces[index];
+    let Some(quota) = namespace.quota else {
+        return Vec::new();
+    };
+    let reads = case.clients(index).map(Population::reads_per_second).sum();
+
+    let mut loads = Vec::new();
+    for limit in PartitionLimit::ALL {
+        loads.extend(quota.rate_of(limit).map(|rate| QuotaLoad {
+            shared: Some(limit),
+            rate,
+            load: case.quota_load(index, limit, reads).busy / rate.burst(),
+            is_upper_bound: namespace.has_caches() || quota.partitions > 1,
+        }));
+    }
+
+    let of_hottest = case.write_rate(index) * case.share_of_hottest_key(index, OpKind::Write);
+    loads.extend(quota.writes_per_key.map(|rate| QuotaLoad {
+        shared: None,
+        rate,
+        load: of_hottest / rate.as_per_second(),
+        is_upper_bound: true,
+    }));
+    loads
+}
+
+impl QuotaLoad {
+    /// Just above the limit, a full bucket would take very long to drain, and hide the throttling.
+    fn starts_empty(&self) -> bool {
+        self.load >= 1.0
+    }
+
+    /// The level of a bucket is a random walk, which forgets its start after about 1 / (ρ − 1)² steps,
+    /// or once it could have crossed the bucket.
+    fn settling_time(&self) -> Span {
+        /// After this many periods, a bucket with half of the allowed load is full again.
+        const PERIODS_TO_REFILL: f64 = 2.0;
+
+        // Below the limit, a bucket is empty with a probability of about e^(−2 (1 − ρ) burst).
+        let saved = self.rate.burst() - 1.0;
+        if (1.0 - self.load) * saved > RELAXATION_TIMES {
+            return Span::ZERO;
         }
+
+        let distance = (self.load - 1.0).abs().max(MIN_DISTANCE_FROM_SATURATION);
+        let mut requests = (RELAXATION_TIMES / (distance * distance)).min(saved * saved);
+        if self.starts_empty() && self.is_upper_bound {
+            requests += PERIODS_TO_REFILL * saved;
+        }
+        Span::from_nanos_f64(1e9 * requests / self.rate.as_per_second())
     }
-    longest
 }
 
-/// The time in which `load` times the allowed rate empties a full bucket; zero if it never does.
-fn time_to_drain(limit: RateLimit, load: f64) -> Span {
-    /// A smaller excess is taken for this one, or the wait would have no end.
-    const MIN_EXCESS: f64 = 0.02;
-    /// Allows for chance.
-    const HEADROOM: f64 = 1.5;
-
-    // Just below the limit, chance alone empties it, with a probability of about e^(−2 (1 − ρ) burst).
-    let saved = limit.burst() - 1.0;
-    if (1.0 - load) * saved > RELAXATION_TIMES {
-        return Span::ZERO;
-    }
-    let requests = saved / (load - 1.0).abs().max(MIN_EXCESS);
-    Span::from_nanos_f64(HEADROOM * 1e9 * requests.min(saved * saved) / limit.as_per_second())
+fn exhaust_quota(case: &mut Case, index: NamespaceIx) {
+    let mut loads = quota_loads(case, index);
+    loads.retain(QuotaLoad::starts_empty);
+    case.namespaces[index].exhausted = ExhaustedLimits {
+        of_partitions: loads.iter().filter_map(|it| it.shared).collect(),
+        of_keys: loads.iter().any(|it| it.shared.is_none()),
+    };
 }
 
 /// The time that queues get after the caches have filled. The load behind caches has only a lower

@@ -9,7 +9,7 @@ use super::{ChangeStream, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
-use crate::quota::QuotaSpec;
+use crate::quota::{ExhaustedLimits, QuotaSpec};
 use crate::replication::{CatchUp, Placement, Policy};
 use crate::workload::Keys;
 
@@ -21,6 +21,8 @@ pub struct Namespace {
     /// When its clients start: before time zero, early enough for its caches to reach their
     /// long-run state.
     pub begins: Time,
+    /// The limits of its quota that have no burst left by then.
+    pub exhausted: ExhaustedLimits,
     /// Its keys, with their popularity and the sizes of their values.
     pub catalogue: Keys,
     /// Locations of its replicas.

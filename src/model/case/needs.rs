@@ -246,6 +246,7 @@ impl Needs {
             change_stream,
             conflicts,
             quota,
+            exhausted: _,
             has_faults,
             may_fail,
             catalogue,

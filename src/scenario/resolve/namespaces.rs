@@ -7,6 +7,7 @@ use edgelag_model::cache::TierSpec;
 use edgelag_model::case::{Namespace, Population, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
+use edgelag_model::quota::ExhaustedLimits;
 use edgelag_model::replication::{
     ConfigError, CustomPolicies, Placement, Policy, PolicyNames, ReplicationSpec,
 };
@@ -170,6 +171,7 @@ impl<'a> NamespaceContext<'a> {
             name: self.name().to_owned(),
             // `set_start` sets the final value once the case is complete.
             begins: Time::ZERO,
+            exhausted: ExhaustedLimits::default(),
             catalogue,
             placement,
             policy,

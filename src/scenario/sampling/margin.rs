@@ -50,7 +50,7 @@ pub(super) fn margin(case: &Case) -> Span {
         of_writes = of_writes.max(spread);
 
         if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
-            let seconds = WRITES_AT_THE_LIMIT / limit.as_per_second();
+            let seconds = WRITES_AT_THE_LIMIT * limit.burst() / limit.as_per_second();
             of_quotas = of_quotas.max(Span::from_nanos_f64(seconds * 1e9));
         }
     }

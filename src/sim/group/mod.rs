@@ -145,7 +145,9 @@ impl<'a> ReplicaGroup<'a> {
             unapplied: UnappliedWrites::default(),
             being_stored: FxHashSet::default(),
             clocks,
-            quota: spec.quota.map(Quota::new),
+            quota: spec
+                .quota
+                .map(|quota| Quota::new(quota).with_exhausted(spec.exhausted.clone(), spec.begins)),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: Contacts::default(),
             read_latencies: LatencyQuantiles::default(),

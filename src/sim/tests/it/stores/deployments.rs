@@ -263,6 +263,24 @@ fn a_quota_saves_one_period_of_capacity() {
     }
 }
 
+/// A full bucket would last for days or months.
+#[test]
+fn a_quota_just_below_the_load_throttles_the_excess() {
+    for (quota, excess) in [("7150/h", 50.0 / 7200.0), ("4665600/month", 0.1)] {
+        let found = run(&scenario(
+            "30min",
+            &format!(
+                "keys = 1
+                 replicas = ['a']
+                 quota.reads = '{quota}'
+                 [client]
+                 app = {{ at = 'a', arrivals.every = '500ms' }}"
+            ),
+        ));
+        assert_close(found.read("error_rate", "rate"), excess);
+    }
+}
+
 /// With `b` down, a witness completes the majority for a write, but an arbiter only that for a leader.
 #[test]
 fn an_arbiter_votes_but_acknowledges_no_write() {
