@@ -78,13 +78,9 @@ fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
         return;
     }
 
-    // A write after a miss replaces no value.
-    let writers = || {
-        case.writers(index)
-            .filter(|it| it.fills_misses_of.is_none())
-    };
-    let all: f64 = writers().map(Population::writes_per_second).sum();
-    let lasting: f64 = writers()
+    let all: f64 = case.writers(index).map(Population::writes_per_second).sum();
+    let lasting: f64 = case
+        .writers(index)
         .filter(|it| it.expires.is_none())
         .flat_map(|it| &it.streams)
         .map(|it| it.per_second * (it.mix.share(OpKind::Write) + it.mix.share(OpKind::Update)))
@@ -95,7 +91,31 @@ fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
     } else {
         0.0
     };
-    case.namespaces[index].catalogue.keep_existing(share);
+    let live = unexpired_values(case, index);
+    case.namespaces[index].catalogue.keep_existing(share, live);
+}
+
+/// The expected number of keys that have had an expiring write within its expiry.
+fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
+    let keys = &case.namespaces[index].catalogue;
+    let count = keys.count() as f64;
+
+    let mut after_misses = 0.0;
+    let mut share_without = 1.0;
+    for writers in case.writers(index) {
+        let Some(expiry) = writers.expires.as_ref().map(Dist::median) else {
+            continue;
+        };
+        let writes = writers.writes_per_second() * expiry.as_secs_f64();
+        if writers.fills_misses_of.is_some() {
+            after_misses += writes;
+        } else {
+            let own = writers.keys_for(OpKind::Write);
+            let popularity = own.map_or(keys.popularity(), |it| &it.popularity);
+            share_without *= 1.0 - popularity.expected_distinct(writes, expiry) / count;
+        }
+    }
+    count - share_without * (count - after_misses).max(0.0)
 }
 
 /// Lets namespaces begin as early as others need them. Returns whether any begin has moved.

@@ -74,6 +74,8 @@ pub struct Keys {
     /// Value sizes from traces, by key. They take precedence over `size`.
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
+    /// The expected number of further values at time zero, which were written before it and expire.
+    expiring: f64,
 }
 
 impl TryFrom<KeysSpec> for Keys {
@@ -104,6 +106,7 @@ impl TryFrom<KeysSpec> for Keys {
             mean_size,
             traced_sizes: Arc::default(),
             existing: spec.existing,
+            expiring: 0.0,
         })
     }
 }
@@ -234,7 +237,9 @@ impl Keys {
     }
 
     /// Lets only this `share`, from 0 to 1, of the existing keys exist at the start of a trial.
-    pub fn keep_existing(&mut self, share: f64) {
+    /// Earlier writes that expire have given `written` keys a value by then.
+    pub fn keep_existing(&mut self, share: f64, written: f64) {
+        self.expiring = written * (1.0 - share);
         self.existing = Probability::new(self.existing.as_f64() * share).unwrap_or(self.existing);
     }
 
@@ -262,7 +267,7 @@ impl Keys {
             .map(|key| u128::from(self.size(key, namespace_stream).as_u64()))
             .sum();
         let others = f64::from(self.count - summed) * self.existing.as_f64();
-        sum + (others * self.mean_size).round() as u128
+        sum + ((others + self.expiring) * self.mean_size).round() as u128
     }
 }
 

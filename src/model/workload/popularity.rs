@@ -220,7 +220,7 @@ impl Popularity {
 
     /// The expected number of distinct keys that this many operations access, if all begin within
     /// `within`.
-    pub(crate) fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
             KeyDistribution::Uniform => distinct_of_uniform(count, operations),

@@ -28,6 +28,17 @@ impl ClientDrafts<'_> {
                 continue;
             }
 
+            let writes_for_good = |it: &Population| {
+                let puts = it.mix.share(OpKind::Write) + it.mix.share(OpKind::Update);
+                it.namespace == readers.namespace && it.expires.is_none() && puts > 0.0
+            };
+            if self.populations.iter().any(writes_for_good) {
+                let message = "other writes to this namespace never expire, so misses would end; \
+                               set `expires` for them";
+                errors.push(Diagnostic::unlabelled(message, expires.span()));
+                continue;
+            }
+
             let mix = Mix::only(OpKind::Write);
             let regular = readers.streams.iter().filter(|stream| stream.is_regular());
             let streams = regular.map(|stream| Stream {

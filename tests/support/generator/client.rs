@@ -152,7 +152,13 @@ fn total_rates(context: &Context) -> Part {
         set("reads", context.rate(&[200, 500, 1_000])),
         maybe(80, set("writes", context.rate(&[50, 200]))),
         maybe(30, set("deletes", rare.clone())),
-        context.rarity(30, set("write_on_miss", context.lifetime())),
+        context.rarity(
+            30,
+            all([
+                set("write_on_miss", context.lifetime()),
+                set("expires", context.lifetime()),
+            ]),
+        ),
         context.feature(Feature::Updates, set("updates", rare)),
     ])
 }

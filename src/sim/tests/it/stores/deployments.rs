@@ -444,6 +444,33 @@ fn a_store_as_a_cache_is_written_after_each_miss() {
     }
 }
 
+/// A key that is used every 50 s has a value for 60 of 110 s if misses write it, and with a
+/// probability of 1 − e^(−60/50) if each use does.
+#[test]
+fn values_that_expire_take_up_storage() {
+    let text = |client: &str| {
+        scenario(
+            "10s",
+            &format!(
+                "keys = {{ count = 1000, size = '1GB' }}
+                 replicas = ['a']
+                 price.storage.each_gb = 1
+                 [client]
+                 app = {{ at = 'app', {client} }}"
+            ),
+        )
+    };
+    let on_miss = "reads = '20/s', write_on_miss = '60s'";
+    assert_close(value(&text(on_miss), "cost"), 545.0);
+    assert_close(
+        value(&text("writes = '20/s', expires = '60s'"), "cost"),
+        699.0,
+    );
+
+    let error = try_load(&text(&format!("{on_miss}, writes = '1/d'")), "").unwrap_err();
+    assert!(error.contains("never expire"), "{error}");
+}
+
 /// The locations are alike, and so are their stale reads, although the writer favors some keys.
 #[test]
 fn no_location_is_home_to_all_hot_keys() {
