@@ -130,7 +130,7 @@ impl<'a> Meter<'a> {
             invoked: read.invoked,
             began: read.since,
             verdict,
-            is_absent: read.snapshot.version.is_absent(),
+            is_absent: read.snapshot.is_not_found(),
             first_tier: self.spec.first_rules().map(|_| read.source),
             cause: group.cause(key, read.source, read.snapshot, verdict),
             latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),
@@ -153,7 +153,7 @@ impl<'a> Meter<'a> {
 
         self.tally.answered_bytes += weighted(self.bytes_answered(key, read.snapshot), read.weight);
 
-        if read.kind == OpKind::Read && read.snapshot.version.is_absent() {
+        if read.kind == OpKind::Read && read.snapshot.is_not_found() {
             self.tally.not_found += read.weight;
         }
     }
@@ -181,7 +181,7 @@ impl<'a> Meter<'a> {
     /// not counted.
     #[inline]
     fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
-        if self.counts_answer_bytes && !snapshot.version.is_absent() {
+        if self.counts_answer_bytes && !snapshot.is_not_found() {
             self.sizes.get(key).as_u64()
         } else {
             0

@@ -220,6 +220,13 @@ fn verdict(context: &FlowContext) -> Vec<String> {
     let mut sentences = vec![format!("But it needed {needed}.")];
     if let Some(age) = context.facts.flow().keep_needed {
         sentences.push(no_longer_kept(context, age));
+    } else if context.spec().steps[last.step]
+        .requirement
+        .is_some_and(|it| it.by_version)
+    {
+        sentences.push(
+            "It asked for that version by name, so an older one means \"not found\".".to_owned(),
+        );
     }
     sentences
 }

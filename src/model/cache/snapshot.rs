@@ -18,6 +18,8 @@ pub struct Snapshot {
     /// The entry that is to blame, if a cache has answered with the value although it was
     /// overwritten. `None` if the replicas still had it then, too. Caches do not store this.
     pub kept_by: Option<KeptBy>,
+    /// Whether the read named a newer version than this one. Set only in the response to a client.
+    pub lacks_name: bool,
     /// Why the read failed, if it did; `version` is then meaningless.
     pub failure: Option<Failure>,
 }
@@ -42,8 +44,15 @@ impl Snapshot {
             relayed_at: read_at,
             past_ttl: false,
             kept_by: None,
+            lacks_name: false,
             failure: None,
         }
+    }
+
+    /// Whether the client gets "not found".
+    #[inline]
+    pub const fn is_not_found(self) -> bool {
+        self.lacks_name || self.version.is_absent()
     }
 
     /// A failed read at `now`.

@@ -274,7 +274,9 @@ fn find_replicas(
                 return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
             }
             if with_role.contains(replica) {
-                let problem = format!("`{name}` has two roles; remove it from one of the lists");
+                let problem = format!(
+                    "`{name}` can be in only one of `witnesses`, `arbiters` and `learners`"
+                );
                 return Err(ConfigError::new(field, problem));
             }
             with_role.insert(replica);

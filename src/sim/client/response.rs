@@ -33,6 +33,12 @@ impl ClientHandler<'_, '_> {
             snapshot: group.without_expired(operation.key, snapshot, self.context.now()),
             source,
         };
+        if let Some(name) = self.operations().named_version(&operation)
+            && snapshot.failure.is_none()
+        {
+            response.snapshot.lacks_name =
+                !group.sees(operation.key, snapshot.version, name.version);
+        }
 
         self.context
             .note(operation.namespace, operation.key, || StepKind::Served {

@@ -114,7 +114,7 @@ impl Cause {
 pub(crate) fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     // A cached "not found" has a cause of its own, whichever cache held it.
     let unless_negative = |cause: Cause| {
-        if snapshot.version.is_absent() {
+        if snapshot.is_not_found() {
             Cause::NegativeEntry
         } else {
             cause

@@ -397,6 +397,10 @@ fn a_versioned_name_gets_a_cached_not_found() {
                 failures,
                 "{keys} {cache}"
             );
+            assert!(
+                value(&text, "not_found").value >= failures,
+                "{keys} {cache}"
+            );
         }
     }
 }
