@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_model::case::MetricName;
+
 use crate::distribution::{Distribution, Frequency};
-use crate::measured::{Group, Measured, Purpose, TimeKind, Traffic};
+use crate::measured::{Group, Measured, Operation, Purpose, TimeKind, Traffic};
+use crate::observation::{Observation, share_estimate};
 use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
 
 /// One histogram of a file.
 pub(crate) struct Histogram {
     pub(crate) group: Group,
-    /// Monitoring systems keep a histogram for each status of the answer.
-    pub(crate) outcome: Outcome,
+    /// Monitoring systems keep a histogram for each response status, if they record it.
+    pub(crate) outcome: Option<Outcome>,
     pub(crate) cache: Option<CacheStatus>,
     /// Upper bounds in nanoseconds, each with the count of its own bucket.
     pub(crate) buckets: Vec<Frequency>,
@@ -33,6 +36,9 @@ struct Total {
     sum: f64,
     lacks_a_sum: bool,
     outcomes: OutcomeCounts,
+    has_statuses: bool,
+    lookups: f64,
+    hits: f64,
 }
 
 impl Histograms {
@@ -47,8 +53,17 @@ impl Histograms {
     pub(crate) fn add(&mut self, histogram: Histogram) {
         let total = self.by_group.entry(histogram.group).or_default();
         let count = histogram.buckets.iter().map(|bucket| bucket.count).sum();
-        total.outcomes.add(histogram.outcome, count);
-        if histogram.outcome != Outcome::Answered {
+        let outcome = histogram.outcome.unwrap_or(Outcome::Answered);
+        total.outcomes.add(outcome, count);
+        total.has_statuses |= histogram.outcome.is_some();
+        if let Some(status) = histogram.cache {
+            total.lookups += count;
+            if status == CacheStatus::Hit {
+                total.hits += count;
+            }
+        }
+
+        if outcome != Outcome::Answered {
             return;
         }
         if self.purpose == Purpose::Calibration && histogram.cache == Some(CacheStatus::Hit) {
@@ -80,7 +95,17 @@ impl Histograms {
                 traffic.add(group.clone(), total.outcomes.total());
             }
             measured.add_times(TimeKind::Unknown, group.clone(), total.distribution());
-            outcomes.insert(group, total.outcomes);
+            if total.lookups > 0.0 && group.operation != Operation::Write {
+                let ratio = share_estimate(total.hits / total.lookups, Some(total.lookups));
+                measured.observations.push(Observation::of_reads(
+                    MetricName::HitRatio,
+                    group.place.as_deref(),
+                    ratio,
+                ));
+            }
+            if total.has_statuses {
+                outcomes.insert(group, total.outcomes);
+            }
         }
 
         OutcomeCounts::report(&outcomes, measured, self.purpose);

@@ -105,7 +105,7 @@ impl OutcomeCounts {
         }
 
         for (group, counts) in by_group {
-            if counts.failed == 0.0 {
+            if counts.total() == 0.0 {
                 continue;
             }
             let share = counts.failed / counts.total();

@@ -222,7 +222,7 @@ fn a_longer_round_trip_is_recognised() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "in one place only: reads in SIN",
-        reason: "All take longer than predicted, by the same time: check the round",
+        reason: "They take longer than predicted: check the round",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         as_modelled(1.5 * round_trip, share)
@@ -234,7 +234,7 @@ fn a_slower_store_is_recognised() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
-        reason: "All take longer than predicted, by the same time: check how long",
+        reason: "They take longer than predicted: check how long",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         as_modelled(round_trip + 15.0, share)
@@ -303,7 +303,7 @@ fn the_same_measurements_have_many_forms() {
     for (files, values) in [
         ("all.csv --place east=SIN", "4 values agree"),
         ("from-fra.csv from-sin.csv", "4 values agree"),
-        ("k6-fra.csv k6-sin.csv", "14 values agree"),
+        ("k6-fra.csv k6-sin.csv", "16 values agree"),
     ] {
         let output = folder
             .edgelag(&format!("validate s.toml {files}"))

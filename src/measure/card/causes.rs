@@ -215,7 +215,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
     } else {
         "check how long the store needs (`service`)"
     };
-    format!("All take {direction} than predicted, by the same time: {advice}.")
+    format!("They take {direction} than predicted: {advice}.")
 }
 
 /// Whether all percentiles up to p90 exceed their prediction by about `shift` seconds. Higher ones

@@ -142,7 +142,7 @@ impl Labels {
             group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
             outcome: status
                 .filter(|&status| status >= 100)
-                .map_or(Outcome::Answered, Outcome::of_status),
+                .map(Outcome::of_status),
             cache: self.cache_status(),
             buckets,
             sum,

@@ -30,6 +30,9 @@ struct Statistics {
 struct Datapoint {
     unit: TimeUnit,
     average: Option<f64>,
+    minimum: Option<f64>,
+    maximum: Option<f64>,
+    sum: Option<f64>,
     sample_count: Option<f64>,
     /// By names such as `p99.9`.
     #[serde(default)]
@@ -45,14 +48,19 @@ enum TimeUnit {
 
 fn read(input: &Input) -> Result<Reading, Defect> {
     let mut windows = Windows::default();
+    let mut has_unused = false;
     let lines = json::read_values(input.text, |statistics: Statistics| {
         for point in &statistics.datapoints {
             windows.add(Group::anywhere(Operation::Any), point.window()?);
+            has_unused |= point.minimum.or(point.maximum).or(point.sum).is_some();
         }
         Ok(())
     })?;
 
     let mut measured = Measured::default();
+    if has_unused {
+        measured.leave_out("`Minimum`, `Maximum` and `Sum` are not used".to_owned());
+    }
     windows.add_to(&mut measured, input.purpose)?;
     Ok(Reading::new(lines, measured))
 }

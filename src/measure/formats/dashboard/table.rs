@@ -112,8 +112,12 @@ impl Layout {
             repeats_traffic: false,
             values: BTreeMap::new(),
         };
-        if is_total(&empty.instance) {
-            return Err(Skip::invalid(&empty.instance, "one instance"));
+        let place = self.text(row, Column::Place);
+        if let Some(total) = [&empty.instance, &place]
+            .into_iter()
+            .find(|it| is_total(it))
+        {
+            return Err(Skip::invalid(total, "one instance or location"));
         }
 
         // A column can name an operation of its own, but the traffic of the row counts once.
@@ -138,13 +142,14 @@ impl Layout {
                     repeats_traffic: true,
                     ..empty.clone()
                 });
-            window.values.insert(measure, value);
+            if window.values.insert(measure, value).is_some() {
+                return Err(Skip::unreadable("two columns measure the same"));
+            }
         }
 
         for window in by_operation.values() {
             window.check()?;
         }
-        let place = self.text(row, Column::Place);
         for (operation, window) in by_operation {
             windows.add(Group::new(Some(&place), operation), window);
         }

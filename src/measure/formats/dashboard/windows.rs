@@ -171,13 +171,14 @@ fn sums_by_date(
     rate: impl Fn(&Window) -> Option<f64>,
 ) -> Result<BTreeMap<&str, f64>, Defect> {
     let mut sums = BTreeMap::new();
-    let mut series = BTreeSet::new();
-    let mut rows = 0;
+    let mut series: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     for (window, rate) in windows.iter().filter_map(|it| Some((it, rate(it)?))) {
         *sums.entry(window.date.as_str()).or_default() += rate;
-        rows += 1;
 
-        if !series.insert((&window.instance, &window.method)) && window.date.is_empty() {
+        let dates = series
+            .entry((&window.instance, &window.method))
+            .or_default();
+        if !dates.insert(&window.date) {
             return Err(Defect::Invalid(
                 "several rows have a rate for the same requests; add a column `instance` to sum \
                  them, or `time` to average them"
@@ -186,8 +187,9 @@ fn sums_by_date(
         }
     }
 
-    if series.len() > 1 && sums.len() == rows {
-        let problem = "its instances have no time in common, so their rates can't be added";
+    // Instances may come and go, but they must be sampled together.
+    if series.len() > 1 && series.values().all(|dates| dates.len() < sums.len()) {
+        let problem = "its instances have different times, so their rates can't be added";
         return Err(Defect::Invalid(problem.to_owned()));
     }
     Ok(sums)

@@ -14,8 +14,10 @@ fn warnings(texts: &[&str]) -> String {
     let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration);
     let files = texts.iter().map(|text| read(text).unwrap()).collect();
     let places = [("10.0.0.1", "FRA"), ("10.0.0.2", "SIN")]
+        .into_iter()
+        .filter(|(address, _)| texts.concat().contains(address))
         .map(|(address, at)| (address.to_owned(), at.to_owned()));
-    fragment(files, &Places::from(places))
+    fragment(files, &places.collect::<Places>())
         .unwrap()
         .warnings
         .join("\n")
@@ -209,6 +211,10 @@ fn rates_are_converted_and_added_over_instances() {
 
     for unclear in [
         "rps,p50_ms\n4,5\n6,5",
+        "time,pod,rps,p50_ms\n1,a,4,5\n1,a,4,5",
+        "time,pod,rps,p50_ms\n1,a,4,5\n1,b,4,5\n2,c,4,5",
+        "location,rps,p50_ms\nFRA,4,5\nall,4,5",
+        "operation,p50_ms,read_p50_ms\nread,900,10",
         "time,pod,rps,p50_ms\n1,a,4,5\n2,b,6,5",
     ] {
         assert!(try_calibrate("a", unclear).is_err(), "{unclear}");
