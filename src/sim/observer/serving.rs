@@ -334,28 +334,32 @@ impl<'w> Inspection<'w> {
     /// The worst response on a route, whichever replicas it asks and whichever respond first.
     fn answer_on(&self, route: Route, sender: LocationIx) -> WorstAnswer {
         let coordinator = route.coordinator();
-        if !self.is_coordinated(sender, &route.exchange()) {
+        if !self.is_coordinated(&route.exchange()) {
             return WorstAnswer::Failure;
         }
-        if let Some(replica) = route.serving_replica() {
-            return self.answer_of(replica, coordinator);
-        }
 
-        route
-            .candidates()
-            .iter()
-            .map(|candidates| self.answer_among(candidates, coordinator))
-            .fold(WorstAnswer::Fresh, WorstAnswer::max)
+        let answer = match route.serving_replica() {
+            Some(replica) => self.answer_of(replica, coordinator),
+            None => route
+                .candidates()
+                .iter()
+                .map(|candidates| self.answer_among(candidates, coordinator))
+                .fold(WorstAnswer::Fresh, WorstAnswer::max),
+        };
+        self.over_link(sender, coordinator, answer)
     }
 
     fn answer_of(&self, replica: ReplicaIx, coordinator: LocationIx) -> WorstAnswer {
-        if !self.responds(replica, coordinator) {
+        let group = self.namespace;
+        let node = Participant::Replica(replica);
+        let answer = if !group.responds_to(node, Message::Read, coordinator, self.now) {
             WorstAnswer::Failure
         } else if self.holds_old(replica) {
             WorstAnswer::Old
         } else {
             WorstAnswer::Fresh
-        }
+        };
+        self.over_link(coordinator, group.placement.at[replica], answer)
     }
 
     fn answer_among(&self, candidates: &Candidates, coordinator: LocationIx) -> WorstAnswer {
@@ -457,25 +461,20 @@ impl<'w> Inspection<'w> {
         self.is_old(replicas.version_at(replica, self.key, self.now))
     }
 
-    /// Whether a read from `sender` reaches a coordinator that may answer it.
-    fn is_coordinated(&self, sender: LocationIx, read: &Exchange) -> bool {
+    /// Whether the coordinator of a read may respond to it.
+    fn is_coordinated(&self, read: &Exchange) -> bool {
         let group = self.namespace;
-        self.are_connected(sender, read.coordinator)
-            && group.is_up(Participant::Coordinator, read.coordinator)
+        group.is_up(Participant::Coordinator, read.coordinator)
             && !group.lease_expired(read, self.now)
     }
 
-    fn responds(&self, replica: ReplicaIx, coordinator: LocationIx) -> bool {
-        let group = self.namespace;
-        let node = Participant::Replica(replica);
-        self.are_connected(coordinator, group.placement.at[replica])
-            && group.responds_to(node, Message::Read, coordinator, self.now)
-    }
-
-    fn are_connected(&self, one: LocationIx, other: LocationIx) -> bool {
-        let Some(faults) = &self.view.context.faults else {
-            return true;
-        };
-        !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)
+    /// The worst that `from` gets if `to` gives this answer. If only the way back is down, a
+    /// retransmission can still deliver it.
+    fn over_link(&self, from: LocationIx, to: LocationIx, answer: WorstAnswer) -> WorstAnswer {
+        match &self.view.context.faults {
+            Some(faults) if faults.is_partitioned(from, to) => WorstAnswer::Failure,
+            Some(faults) if faults.is_partitioned(to, from) => answer.max(WorstAnswer::Failure),
+            _ => answer,
+        }
     }
 }
