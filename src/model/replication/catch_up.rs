@@ -6,7 +6,7 @@ use serde::Deserialize;
 use edgelag_base::{Rate, Span};
 
 /// How a replica catches up after an outage, if the policy resends missed writes. Its servers store
-/// them whenever no request is waiting, and they become visible all at once. If the policy has a
+/// them whenever no request is waiting, and each is visible once stored. If the policy has a
 /// leader, the replica applies newer writes only after that.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
