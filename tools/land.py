@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates src/teach/pages/common/land.js, the outline of the continents for maps.
+"""Generates src/report/charts/map/land.json, the outline of the continents for maps.
 
     npm pack world-atlas@2.0.2 && tar xzf world-atlas-2.0.2.tgz
     python3 tools/land.py package/land-110m.json
@@ -9,34 +9,24 @@ as TopoJSON in the npm package `world-atlas` 2.0.2 (https://github.com/topojson/
 licence).
 
 Omits land south of 60° S, small islands, and the points that form the smallest triangles with their
-neighbours (Visvalingam and Whyatt, 1993). Rings are written in tenths of a degree as Google's
-encoded polylines (https://developers.google.com/maps/documentation/utilities/polylinealgorithm),
-longitude first.
+neighbours (Visvalingam and Whyatt, 1993). Each ring is a list of [longitude, latitude] in tenths of
+a degree.
 
 The same input gives the same bytes.
 """
 
 import heapq
-import itertools
 import json
 import operator
 import sys
 from pathlib import Path
 
-LAND = Path(__file__).resolve().parent.parent / "src/teach/pages/common/land.js"
+LAND = Path(__file__).resolve().parent.parent / "src/report/charts/map/land.json"
 # Minimum areas in square degrees: of a triangle, and of an island.
 LEAST_TRIANGLE = 0.09
 LEAST_ISLAND = 0.8
 LEAST_POINTS = 4
 SOUTH_END = -60
-
-HEADER = (
-    "// The outline of the continents: rings of (longitude, latitude) in tenths of a degree, "
-    "as encoded polylines.\n"
-    "// Made by tools/land.py from Natural Earth 1:110m land (naturalearthdata.com, public "
-    "domain), by way of the\n"
-    "// npm package world-atlas 2.0.2 (ISC licence), 2026-11-26. Simplified; without Antarctica.\n"
-)
 
 
 def decoded_arcs(topology):
@@ -159,24 +149,6 @@ def simplified(ring):
     return [point for index, point in enumerate(ring) if index not in removed]
 
 
-def encoded_number(value):
-    """An integer of a polyline: the sign in the lowest bit, and five bits in each character."""
-    value = ~(value << 1) if value < 0 else value << 1
-    text = ""
-    while value >= 0x20:
-        text += chr((0x20 | value & 0x1F) + 63)
-        value >>= 5
-    return text + chr(value + 63)
-
-
-def polyline(points):
-    """Points with integer coordinates, each as its difference from the one before."""
-    text = ""
-    for (x0, y0), (x1, y1) in itertools.pairwise([(0, 0), *points]):
-        text += encoded_number(x1 - x0) + encoded_number(y1 - y0)
-    return text
-
-
 def is_shown(ring):
     return max(lat for _, lat in ring) >= SOUTH_END and area(ring) >= LEAST_ISLAND
 
@@ -189,8 +161,8 @@ def main():
         for piece in filter(is_shown, split(ring)):
             outlines.append([(round(lon * 10), round(lat * 10)) for lon, lat in simplified(piece)])
 
-    lines = "".join(f"  {json.dumps(polyline(outline))},\n" for outline in outlines)
-    text = f"{HEADER}const LAND = [\n{lines}];\n"
+    lines = ",\n".join(json.dumps(outline, separators=(",", ":")) for outline in outlines)
+    text = f"[\n{lines}\n]\n"
     LAND.write_text(text)
     print(f"{len(outlines)} rings, {sum(map(len, outlines))} points, {len(text)} bytes")
 

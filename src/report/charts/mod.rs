@@ -30,6 +30,11 @@ use document::Heading;
 pub(crate) use document::style_sheet;
 pub use style::Tone;
 
+/// The outline of the continents as JSON: rings of `[longitude, latitude]` in tenths of a degree.
+///
+/// `tools/land.py` generates it from Natural Earth 1:110m land, version 4.1 (public domain).
+pub const LAND: &str = include_str!("map/land.json");
+
 /// A chart with its words.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Chart {

@@ -65,7 +65,7 @@ pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
     let script = [
         "\"use strict\";\n",
         common::SCRIPT,
-        common::GLOBE_SCRIPT,
+        &common::globe_script(),
         engine::SCRIPT,
         SCRIPT,
     ]

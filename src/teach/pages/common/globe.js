@@ -24,42 +24,9 @@ function equalEarth(longitude, latitude) {
   return [x, y];
 }
 
-/**
- * The integers of an encoded polyline. Each character holds five bits, and a sixth if more follow.
- * The lowest bit of a number is its sign.
- */
-function polylineNumbers(text) {
-  const numbers = [];
-  let bits = 0;
-  let shift = 0;
-  for (const character of text) {
-    const digit = character.charCodeAt(0) - 63;
-    bits |= (digit & 31) << shift;
-    shift += 5;
-    if (digit >= 32) continue;
-
-    numbers.push(bits & 1 ? ~(bits >> 1) : bits >> 1);
-    bits = 0;
-    shift = 0;
-  }
-  return numbers;
-}
-
 /** The outline of the land, as rings of [longitude, latitude]. */
 function landRings() {
-  return LAND.map((text) => {
-    // Each pair is the step from the point before, in tenths of a degree.
-    const steps = polylineNumbers(text);
-    const points = [];
-    let x = 0;
-    let y = 0;
-    for (let at = 0; at < steps.length; at += 2) {
-      x += steps[at];
-      y += steps[at + 1];
-      points.push([x / 10, y / 10]);
-    }
-    return points;
-  });
+  return LAND.map((ring) => ring.map(([x, y]) => [x / 10, y / 10]));
 }
 
 /** The point of a place on the unit sphere. */

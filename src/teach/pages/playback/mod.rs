@@ -26,7 +26,7 @@ const SCRIPT: &str = concat!(
 
 /// A script that defines `createWorld(element, recording, { onSelect })`, and no other name.
 pub fn playback_script() -> String {
-    let scripts = [common::SCRIPT, common::GLOBE_SCRIPT, SCRIPT].concat();
+    let scripts = [common::SCRIPT, &common::globe_script(), SCRIPT].concat();
     format!(
         "const createWorld = (() => {{\n\"use strict\";\n{scripts}return createWorld;\n}})();\n"
     )
