@@ -118,6 +118,7 @@ impl FixBench<'_> {
                 tested: self.verdicts(&fixes, &decision),
                 rejected,
                 summary: bundle.summary(&decision, Extent::WithTradeOffs),
+                chart: bundle.chart_of_fixes(&decision),
                 results: serde_json::to_value(&results).expect("results are valid JSON"),
             }
         });

@@ -10,8 +10,7 @@ mod summary;
 mod trials;
 
 pub use curves::{
-    CausePoint, CurvePoint, Curves, LatencyClass, TimelineMetric, TimelinePoint, VisibilityPoint,
-    curves,
+    CausePoint, CurvePoint, Curves, TimelineMetric, TimelinePoint, VisibilityPoint, curves,
 };
 pub use decision::assessment::Assessment;
 pub use decision::candidate::{Candidate, CaseResults, MainCause};

@@ -45,7 +45,9 @@ pub fn is_explanation(name: &str) -> bool {
     let number = name
         .strip_prefix("why-")
         .and_then(|rest| rest.strip_suffix(".svg"));
-    name == WHY_TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
+    name == WHY_TABLE
+        || name.strip_suffix(".svg") == Some(summary::illustration::FIXES)
+        || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
 fn is_chart(file: &str) -> bool {

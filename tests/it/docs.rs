@@ -9,7 +9,9 @@ use edgelag_test_support::repository::root;
 
 /// All Markdown pages for readers.
 fn pages() -> Vec<PathBuf> {
-    let mut pages = vec![root().join("README.md"), root().join("ARCHITECTURE.md")];
+    let mut pages = ["README.md", "ARCHITECTURE.md", "results/README.md"]
+        .map(|it| root().join(it))
+        .to_vec();
     let mut folders = vec![root().join("docs/src")];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
@@ -168,7 +170,7 @@ fn pages_name_existing_tests() {
 #[test]
 fn the_sentences_of_the_readme_have_no_results() {
     let text = fs::read_to_string(root().join("README.md")).unwrap();
-    let prose = prose(&text).replace("95 % intervals", "intervals");
+    let prose = prose(&text);
 
     let words: Vec<&str> = prose.split_whitespace().collect();
     for [number, next] in words.array_windows() {

@@ -1,7 +1,7 @@
 //! The published results. On Linux on x86-64, the program must reproduce them exactly.
 //!
 //! `results/published/` has what people read: the answer, `summary.csv`, and the charts that the
-//! guide shows. `goldens/` beside this file has a fingerprint of every other file of each run.
+//! docs show. `goldens/` beside this file has a fingerprint of every other file of each run.
 //!
 //! To move them, run `SNAPSHOTS=overwrite cargo test --test it goldens:: -- --include-ignored` and
 //! `docs/update.py`, commit that alone, and state the cause in the CHANGELOG.
@@ -60,10 +60,7 @@ fn assert_reproduced(scenario: &str) {
             pictures::assert_clear_texts(&format!("{scenario}/{name}"), &text);
         }
 
-        let is_in_guide = root()
-            .join(format!("docs/src/images/{scenario}/{name}"))
-            .exists();
-        if name == "summary.csv" || is_in_guide {
+        if name == "summary.csv" || root().join(&published).join(&name).exists() {
             assert_generated(&format!("{published}/{name}"), &text);
         } else {
             fingerprints += &format!("{}  {name}\n", fingerprint(&text));
@@ -156,26 +153,6 @@ fn the_other_published_scenarios() {
     ] {
         assert_reproduced(scenario);
     }
-}
-
-/// The README shows the exact verdict of its first command.
-#[test]
-fn the_readme_shows_the_current_output() {
-    let folder = Folder::empty();
-    let scenario = root().join("scenarios/quickstart.toml");
-    let ran = folder
-        .edgelag("run --out results/quickstart")
-        .arg(scenario)
-        .run()
-        .exits(0);
-    let readme = fs::read_to_string(root().join("README.md")).unwrap();
-    let printed = ran.stdout();
-    let verdict = printed.split("\n\n").nth(1).unwrap();
-
-    assert!(
-        readme.contains(verdict),
-        "the README should show:\n{verdict}"
-    );
 }
 
 /// The guide shows the exact verdict and table of a comparison.

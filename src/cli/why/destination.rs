@@ -121,7 +121,7 @@ impl Destination {
 
         let mut manifest = match &self.manifest {
             Some(manifest) => manifest.clone(),
-            None => manifest_without_run(subject, args)?,
+            None => manifest_without_run(why, subject, args)?,
         };
         manifest["files"] = all_names.into();
         manifest["parts"] = serde_json::json!(why.parts(&charts_of_run(&manifest)));
@@ -168,7 +168,7 @@ fn charts_of_run(manifest: &Value) -> Vec<Chart> {
 }
 
 /// The manifest for a folder that has no finished run.
-fn manifest_without_run(subject: &Subject, args: &WhyArgs) -> Result<Value, CliError> {
+fn manifest_without_run(why: &Why, subject: &Subject, args: &WhyArgs) -> Result<Value, CliError> {
     let loaded = &subject.loaded;
     let results = Results::default();
     let bundle = Bundle {
@@ -178,7 +178,7 @@ fn manifest_without_run(subject: &Subject, args: &WhyArgs) -> Result<Value, CliE
         partial: true,
         ..Bundle::new(&loaded.scenario, &results)
     };
-    Ok(bundle.description(&[]))
+    Ok(bundle.manifest_without_run(why.trial_context.case))
 }
 
 /// Whether a manifest belongs to the explained scenario.

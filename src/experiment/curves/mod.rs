@@ -4,7 +4,6 @@
 mod causes;
 mod grid;
 mod latency;
-mod latency_classes;
 mod propagation;
 mod staleness;
 mod timeline;
@@ -19,7 +18,6 @@ use edgelag_stats::Estimate;
 use crate::scope::Scope;
 use crate::trials::phases::phase_trials;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
-pub use latency_classes::LatencyClass;
 use propagation::Propagation;
 
 /// The curves of one namespace of one case.
@@ -33,8 +31,6 @@ pub struct Curves {
     pub location: Option<String>,
     /// By operation: the latency in seconds (`estimate`) at a quantile (`at`).
     pub latency: Vec<(OpKind, Vec<CurvePoint>)>,
-    /// The shares of reads and writes in a few classes of latency; empty for single locations.
-    pub latency_classes: Vec<LatencyClass>,
     /// The share of reads that are overdue by at most `at` seconds.
     pub overdue: Vec<CurvePoint>,
     /// The share of reads that are at most `at` versions behind.
@@ -213,7 +209,6 @@ impl<'a> CurveSource<'a> {
             namespace: namespace.name.clone(),
             location: None,
             latency: latency::everywhere(&totals, sample),
-            latency_classes: latency_classes::classes(&totals, sample),
             overdue: staleness::overdue_everywhere(tallies, sample),
             behind: staleness::behind_everywhere(&totals, sample),
             visibility: visibility::everywhere(namespace, tallies, sample),
@@ -241,7 +236,6 @@ impl<'a> CurveSource<'a> {
             namespace: namespace.name.clone(),
             location: Some(case.locations[location].name.clone()),
             latency: latency::of_location(&tallies, &sample),
-            latency_classes: Vec::new(),
             overdue: staleness::overdue_of_location(&tallies, &sample),
             behind: staleness::behind_of_location(&tallies, &sample),
             visibility: visibility::of_location(namespace, &tallies, &sample),

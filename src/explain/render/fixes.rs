@@ -4,7 +4,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use edgelag_experiment::Status;
-use edgelag_report::{Part, RunSummary, Table, shell_quote};
+use edgelag_report::{Chart, Part, RunSummary, Table, shell_quote};
 use edgelag_scenario::text::escape;
 
 const TITLE: &str = "Fixes";
@@ -18,6 +18,8 @@ pub struct FixComparison {
     pub rejected: Vec<RejectedFix>,
     /// The ordinary summary of the comparison, with the trade-offs as further columns.
     pub summary: RunSummary,
+    /// What each fix leaves of the target, as bars.
+    pub chart: Option<Chart>,
     /// The results of the comparison, as `edgelag run --format json` prints them.
     pub results: serde_json::Value,
 }
@@ -114,7 +116,7 @@ impl FixComparison {
             title: TITLE.to_owned(),
             lines,
             table: self.summary.tables.first().map(Table::to_grid),
-            chart: None,
+            chart: self.chart.clone(),
         }
     }
 

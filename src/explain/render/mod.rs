@@ -121,19 +121,20 @@ impl Why<'_> {
         charts
     }
 
-    /// The table, and a chart for each story.
+    /// The table, a chart for each story, and that of the fixes.
     pub fn files(&self) -> Vec<ResultFile> {
         let mut files = vec![self.table()];
-        for chart in self.charts() {
+        let of_fixes = self.fixes.and_then(|it| it.chart.clone());
+        for chart in self.charts().into_iter().chain(of_fixes) {
             files.push((format!("{}.svg", chart.name), chart.to_svg().into_bytes()));
         }
         files
     }
 
-    /// The parts of the page: each story, and the fixes. A story gets no second chart if it is
+    /// The parts of the page: the fixes, then each story. A story gets no second chart if it is
     /// among those that the page has `shown` already.
     pub fn parts(&self, shown: &[Chart]) -> Vec<Part> {
-        let mut parts = Vec::new();
+        let mut parts = Vec::from_iter(self.fixes.map(FixComparison::to_part));
         for (story, chart) in self.stories().zip(self.charts()) {
             let is_new = shown.iter().all(|other| other.plot != chart.plot);
             parts.push(Part {
@@ -143,7 +144,6 @@ impl Why<'_> {
                 ..Part::default()
             });
         }
-        parts.extend(self.fixes.map(FixComparison::to_part));
         parts
     }
 

@@ -11,7 +11,7 @@ use super::read_context::ReadContext;
 use crate::analysis::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
 
 /// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
-/// and simulated again only if the report has room for its chart.
+/// and simulated again only for the report of a single case.
 #[derive(Debug, Default)]
 pub struct TypicalStory {
     stale_key: Option<StaleKey>,
@@ -42,27 +42,26 @@ impl TypicalStory {
         let mut illustrations = bundle.illustrations(decision);
 
         // After an interruption, nobody wants to wait for another simulation.
-        if bundle.partial {
+        if bundle.partial || decision.candidates.len() != 1 {
             return illustrations;
         }
 
         let scenario = bundle.scenario;
         let operations = bundle.results.operations(scenario);
-        let is_one_case = decision.candidates.len() == 1;
-        let has_story = is_one_case
-            && illustrations.add_broken_flow(|| {
-                let flow = self
-                    .breaking_trial
-                    .as_ref()?
-                    .explain(scenario, operations)?;
-                Some(typical_flow_chart(scenario, &flow))
-            });
-        if !has_story {
-            illustrations.add_explanation(|| {
-                let read = self.stale_key.as_ref()?.explain(scenario, operations)?;
-                Some(typical_chart(scenario, &read))
-            });
-        }
+        let failed_flow = || {
+            let flow = self
+                .breaking_trial
+                .as_ref()?
+                .explain(scenario, operations)?;
+            Some(typical_flow_chart(scenario, &flow))
+        };
+        let stale_read = || {
+            let read = self.stale_key.as_ref()?.explain(scenario, operations)?;
+            Some(typical_chart(scenario, &read))
+        };
+        illustrations
+            .charts
+            .extend(failed_flow().or_else(stale_read));
         illustrations
     }
 }

@@ -78,6 +78,7 @@ fn at_mark(estimate: &Estimate, unit: MetricUnit) -> Value {
 
     Value {
         is_at_least: false,
+        bounds: None,
         number: if estimate.value.is_finite() {
             Some(for_drawing(estimate.value))
         } else {

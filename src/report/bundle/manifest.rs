@@ -8,8 +8,8 @@ use edgelag_model::case::{Case, Population, TraceCounts};
 use edgelag_scenario::Variant;
 
 use super::Bundle;
-use crate::summary::Extent;
 use crate::summary::illustration::Illustrations;
+use crate::summary::{Extent, facts_of_case};
 
 /// Those of more cases are only in `summary.csv`, so that a page stays small enough to send.
 const MAX_CASES_WITH_ALL_METRICS: usize = 30;
@@ -39,6 +39,14 @@ impl Bundle<'_> {
         if self.scenario.search.is_some() {
             manifest["solved"] = json!(decision.solved_values());
         }
+        manifest
+    }
+
+    /// The manifest of a folder without a run, whose page shows the map and the setup of `case`.
+    pub fn manifest_without_run(&self, case: &Case) -> Value {
+        let mut manifest = self.description(&[]);
+        manifest["setup"] = json!(facts_of_case(case));
+        manifest["illustrations"] = json!(Illustrations::from_case(case));
         manifest
     }
 

@@ -6,11 +6,12 @@ pub(crate) mod manifest;
 use edgelag_experiment::{Comparison, Decision, Results};
 use edgelag_scenario::Scenario;
 
+use crate::charts::Chart;
 use crate::contents::{Report, ResultFile};
 use crate::files;
 use crate::files::scenario_input::ScenarioInput;
 use crate::page::{PAGE, PageContent};
-use crate::summary::illustration::Illustrations;
+use crate::summary::illustration::{self, Illustrations};
 use crate::summary::junit::junit;
 use crate::summary::{DecidedRun, Extent, RunSummary};
 use checksums::Checksums;
@@ -114,7 +115,12 @@ impl<'a> Bundle<'a> {
 
     /// The charts that follow from the results alone. `decision` must be [`Bundle::decision`].
     pub fn illustrations(&self, decision: &Decision) -> Illustrations {
-        Illustrations::of(&self.decided(decision))
+        Illustrations::new(&self.decided(decision))
+    }
+
+    /// The objective as bars, for a run whose cases are fixes; `None` without results.
+    pub fn chart_of_fixes(&self, decision: &Decision) -> Option<Chart> {
+        illustration::fixes(&self.decided(decision))
     }
 
     fn decided<'d>(&'d self, decision: &'d Decision) -> DecidedRun<'d> {

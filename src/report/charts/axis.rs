@@ -19,6 +19,8 @@ use crate::text::numbers::with_separators;
 /// An axis is logarithmic only if its values are further apart than this factor.
 pub(super) const TWO_DECADES: f64 = 100.0;
 
+pub(super) const LOG_SCALE: &str = "log scale";
+
 /// Numbers beyond these are taken as these. Nothing that edgelag simulates comes near them.
 const SMALLEST: f64 = 1e-9;
 const LARGEST: f64 = 1e15;
@@ -128,14 +130,6 @@ impl Axis {
         }
     }
 
-    /// The same scale without ticks.
-    pub(super) fn hidden(&self) -> Axis {
-        Axis {
-            ticks: Vec::new(),
-            ..self.clone()
-        }
-    }
-
     /// The same axis, but ending at `high` instead of at a tick.
     pub(super) fn ending_at(mut self, high: f64) -> Axis {
         if high > self.low && high < self.high {
@@ -165,6 +159,15 @@ impl Axis {
         self.is_logarithmic
     }
 
+    /// The name of what it measures, and its scale if that is not linear.
+    pub(super) fn title(&self, name: &str) -> String {
+        if self.is_logarithmic {
+            format!("{name} ({LOG_SCALE})")
+        } else {
+            name.to_owned()
+        }
+    }
+
     /// The width of its longest label; 0 without ticks.
     pub(super) fn label_width(&self) -> i32 {
         self.ticks.iter().map(|tick| tick.width).max().unwrap_or(0)
@@ -175,9 +178,9 @@ impl Axis {
     pub(super) fn thin_out(&mut self, places: Range<i32>, room: Range<i32>) {
         let mut taken: Vec<Range<i32>> = Vec::new();
         for tick in std::mem::take(&mut self.ticks) {
-            let centre = self.map(&tick.at, (places.start, places.end));
-            let left = centre - tick.width / 2;
-            let right = centre + tick.width / 2;
+            let center = self.map(&tick.at, (places.start, places.end));
+            let left = center - tick.width / 2;
+            let right = center + tick.width / 2;
 
             let touches = |other: &Range<i32>| left < other.end && other.start < right;
             if room.start <= left && right <= room.end && !taken.iter().any(touches) {

@@ -1,4 +1,4 @@
-//! Named values as horizontal bars.
+//! Named values as horizontal bars, with their confidence intervals.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -6,14 +6,16 @@ use serde::{Deserialize, Serialize};
 
 use super::axis::Axis;
 use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::{Frame, Spot};
-use super::style::{INK, PX, SOFT, Tone, WIDTH};
-use super::typography::{Font, Label};
+use super::layout::Frame;
+use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
+use super::typography::{Font, LINE, Label};
 use super::values::Value;
 
-const MAX_BARS: usize = 24;
-const ROW: i32 = 30 * PX;
+pub(crate) const MAX_BARS: usize = 30;
+
+const GROUP_ROW: i32 = 26 * PX;
 const GAP: i32 = 8 * PX;
+const HALF_BAR: i32 = 7 * PX;
 
 /// Bars from zero, in the order of their list.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -22,49 +24,48 @@ pub struct Bars {
     pub(crate) bars: Vec<Bar>,
 }
 
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Bar {
+    /// The heading that it shares with its neighbors; may be empty.
+    pub(crate) group: String,
     pub(crate) name: String,
     /// An infinite one is as long as there is room.
-    pub(crate) value: Value,
-    /// Follows the value if there is room, such as `has a replica`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) value: Option<Value>,
+    /// Follows the value, such as `fails`.
     pub(crate) remark: String,
+    pub(crate) is_chosen: bool,
 }
 
 impl Draw for Bars {
-    fn height(&self) -> i32 {
-        rows(self.shown().len().max(1), ROW)
+    fn height(&self, _width: i32) -> i32 {
+        let headings = self.groups().filter(|it| !it[0].group.is_empty());
+        let bars = self.shown().iter().map(Bar::height);
+        rows(headings.count(), GROUP_ROW) + bars.sum::<i32>().max(LINE)
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
         let bars = self.shown();
-        let widest =
-            |label: fn(&Bar) -> Label| bars.iter().map(|bar| label(bar).width()).max().unwrap_or(0);
-        let numbers = bars.iter().filter_map(|bar| bar.value.number);
-        let x = Axis::with_ticks(0.0..numbers.fold(0.0, f64::max), Vec::new());
-        let y = Axis::with_ticks(0.0..bars.len() as f64, Vec::new());
+        let names = bars.iter().flat_map(Bar::name_lines);
+        let left = names.map(|it| it.width()).max().unwrap_or(0) + GAP;
+        let values = bars.iter().flat_map(Bar::value_lines);
+        let right = WIDTH - values.map(|it| it.width()).max().unwrap_or(0) - GAP;
 
-        let mut panel = ChartBuilder::on(&canvas.area)
-            .margin_left(widest(Bar::name_label) + GAP)
-            .margin_right(widest(Bar::value_label) + GAP)
-            .build_cartesian_2d(x.clone(), y)?;
+        let scale = self.scale();
+        let x = |number: f64| scale.map(&number, (left, right));
 
-        for (position, bar) in bars.iter().enumerate() {
-            let middle = (bars.len() - position) as f64 - 0.5;
-            let length = bar.value.number.unwrap_or(x.high());
-            let corners = [(0.0, middle - 0.25), (length, middle + 0.25)];
-            panel.draw_series([Rectangle::new(corners, self.tone.colour().filled())])?;
-
-            let (end, y) = canvas.locate(&panel, (length, middle));
-            let value = bar.value_label();
-            let remark = Font::regular(SOFT).fit(&bar.remark, WIDTH);
-            canvas.write((0, y), HPos::Left, &bar.name_label())?;
-            canvas.write((end + GAP - PX, y), HPos::Left, &value)?;
-            canvas.label((end + GAP + value.width(), y), &[Spot::new(6, 0)], &remark)?;
-
-            let row = Frame::between((0, y - ROW / 2), (WIDTH, y + ROW / 2));
-            canvas.tooltip(row, format!("{}: {}", bar.name, bar.value.with_interval()));
+        let mut top = 0;
+        for group in self.groups() {
+            if !group[0].group.is_empty() {
+                let heading = Font::regular(SOFT).fit(&group[0].group, WIDTH);
+                let rule = Frame::between((0, top + 3 * PX), (WIDTH, top + 4 * PX));
+                canvas.fill(rule, SOFT.mix(0.2))?;
+                top += GROUP_ROW;
+                canvas.write((0, top - LINE / 2), HPos::Left, &heading)?;
+            }
+            for bar in group {
+                bar.draw(canvas, top, self.tone, x)?;
+                top += bar.height();
+            }
         }
         Ok(())
     }
@@ -74,14 +75,83 @@ impl Bars {
     fn shown(&self) -> &[Bar] {
         at_most(MAX_BARS, &self.bars)
     }
+
+    fn groups(&self) -> impl Iterator<Item = &[Bar]> {
+        self.shown().chunk_by(|a, b| a.group == b.group)
+    }
+
+    /// Reaches the ends of the intervals, unless that would dwarf the bars.
+    fn scale(&self) -> Axis {
+        let values = self.shown().iter().flat_map(|bar| &bar.value);
+        let longest = values
+            .clone()
+            .filter_map(|it| it.number)
+            .fold(0.0, f64::max);
+        let ends = values.filter_map(|it| Some(it.bounds?.1));
+        Axis::with_ticks(
+            0.0..ends.fold(longest, f64::max).min(1.5 * longest),
+            Vec::new(),
+        )
+    }
 }
 
 impl Bar {
-    fn name_label(&self) -> Label {
-        Font::regular(INK).fit(&self.name, WIDTH * 2 / 5)
+    fn font(&self) -> Font {
+        if self.is_chosen {
+            Font::bold(INK)
+        } else {
+            Font::regular(INK)
+        }
     }
 
-    fn value_label(&self) -> Label {
-        Font::regular(INK).fit(&self.value.text, WIDTH / 3)
+    fn name_lines(&self) -> Vec<Label> {
+        self.font().wrap(&self.name, WIDTH * 2 / 5, 4)
+    }
+
+    fn value_lines(&self) -> Vec<Label> {
+        let text = match (&self.value, self.remark.as_str()) {
+            (Some(value), "") => value.text.clone(),
+            (Some(value), remark) => format!("{} ({remark})", value.text),
+            (None, remark) => remark.to_owned(),
+        };
+        self.font().wrap(&text, WIDTH * 3 / 10, 2)
+    }
+
+    fn height(&self) -> i32 {
+        let lines = self.name_lines().len().max(self.value_lines().len());
+        rows(lines.max(1), LINE) + GAP
+    }
+
+    /// `x` gives the horizontal position of a value.
+    fn draw<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        top: i32,
+        tone: Tone,
+        x: impl Fn(f64) -> i32,
+    ) -> Drawn<B> {
+        let y = top + self.height() / 2;
+
+        let mut end = x(0.0);
+        if let Some(value) = &self.value {
+            end = x(value.number.unwrap_or(f64::INFINITY));
+            let bar = Frame::between((x(0.0), y - HALF_BAR), (end.max(x(0.0) + PX), y + HALF_BAR));
+            canvas.fill(bar, tone.color().mix(0.7))?;
+
+            if let Some((low, high)) = value.bounds {
+                let whisker = [(x(low), y), (x(high), y)];
+                canvas
+                    .area
+                    .draw(&PathElement::new(whisker, stroke(INK, 1.5)))?;
+                end = end.max(x(high));
+            }
+            let row = Frame::between((0, top), (WIDTH, top + self.height()));
+            canvas.tooltip(row, format!("{}: {}", self.name, value.with_interval()));
+        }
+
+        for (left, lines) in [(0, self.name_lines()), (end + GAP - PX, self.value_lines())] {
+            canvas.write_lines((left, y - rows(lines.len(), LINE) / 2), HPos::Left, &lines)?;
+        }
+        Ok(())
     }
 }

@@ -8,10 +8,9 @@ use plotters::style::text_anchor::HPos;
 
 use super::axis::Axis;
 use super::layout::{Frame, Layout, Point, Spot};
-use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
+use super::style::{INK, PX, SOFT, Tone, stroke};
 use super::typography::{Font, LINE, Label};
 use super::values::{Limit, Sample};
-use crate::text::numbers::{percent, range};
 
 /// The height of the labels below a horizontal axis.
 pub(super) const TICK_ROW: i32 = 28 * PX;
@@ -25,10 +24,10 @@ pub(super) type Drawn<B, T = ()> =
 /// A part of the picture with two axes, on which series are drawn.
 pub(super) type Panel<'a, B> = ChartContext<'a, B, Cartesian2d<Axis, Axis>>;
 
-/// Something that draws itself on any backend of plotters, [`WIDTH`] units wide.
+/// Something that draws itself on any backend of plotters.
 pub(super) trait Draw {
-    /// In units.
-    fn height(&self) -> i32;
+    /// In units, on a canvas of this width.
+    fn height(&self, width: i32) -> i32;
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B>;
 }
@@ -44,23 +43,36 @@ pub(super) struct Canvas<B: DrawingBackend> {
     pub(super) area: DrawingArea<B, Shift>,
     pub(super) layout: Layout,
     pub(super) tooltips: Vec<Tooltip>,
+    pub(super) width: i32,
     height: i32,
 }
 
 impl<B: DrawingBackend> Canvas<B> {
     pub(super) fn new(area: DrawingArea<B, Shift>) -> Canvas<B> {
-        let (_, height) = area.dim_in_pixel();
-        let height = i32::try_from(height).unwrap_or(i32::MAX);
+        let (width, height) = area.dim_in_pixel();
+        let [width, height] = [width, height].map(|it| i32::try_from(it).unwrap_or(i32::MAX));
         Canvas {
             area,
-            layout: Layout::new(Frame::between((0, 0), (WIDTH, height))),
+            layout: Layout::new(Frame::between((0, 0), (width, height))),
             tooltips: Vec::new(),
+            width,
             height,
         }
     }
 
+    /// A canvas for a part of this one. Its tooltips are not kept.
+    pub(super) fn part(&self, frame: Frame) -> Canvas<B> {
+        let size = (frame.width(), frame.height());
+        Canvas::new(self.area.clone().shrink((frame.left, frame.top), size))
+    }
+
+    pub(super) fn fill(&self, frame: Frame, color: impl Color) -> Drawn<B> {
+        let corners = [(frame.left, frame.top), (frame.right, frame.bottom)];
+        self.area.draw(&Rectangle::new(corners, color.filled()))
+    }
+
     /// The frame of a panel that covers these rows, and leaves room for the labels of its axes.
-    pub(super) fn frame_for(rows: Range<i32>, x: &Axis, y: &Axis) -> Frame {
+    pub(super) fn frame_for(&self, rows: Range<i32>, x: &Axis, y: &Axis) -> Frame {
         let beside_y = match y.label_width() {
             0 => 0,
             width => width + 2 * TICK_GAP,
@@ -68,7 +80,7 @@ impl<B: DrawingBackend> Canvas<B> {
         Frame {
             left: beside_y.max(6 * PX),
             top: rows.start,
-            right: WIDTH - (x.label_width() / 2 + PX).max(6 * PX),
+            right: self.width - (x.label_width() / 2 + PX).max(6 * PX),
             bottom: rows.end,
         }
     }
@@ -77,10 +89,10 @@ impl<B: DrawingBackend> Canvas<B> {
     /// canvas must have a [`TICK_ROW`].
     pub(super) fn panel<'a>(&mut self, frame: Frame, x: &Axis, y: &Axis) -> Drawn<B, Panel<'a, B>> {
         let mut x = x.clone();
-        x.thin_out(frame.left..frame.right, 0..WIDTH);
+        x.thin_out(frame.left..frame.right, 0..self.width);
         let base = [(x.low(), 0.0), (x.high(), 0.0)];
         if x.label_width() > 0 {
-            let below = Frame::between((0, frame.bottom), (WIDTH, frame.bottom + TICK_ROW));
+            let below = Frame::between((0, frame.bottom), (self.width, frame.bottom + TICK_ROW));
             self.layout.add_mark(below);
         }
         if y.label_width() > 0 {
@@ -91,7 +103,7 @@ impl<B: DrawingBackend> Canvas<B> {
 
         let mut panel = ChartBuilder::on(&self.area)
             .margin_top(frame.top)
-            .margin_right(WIDTH - frame.right)
+            .margin_right(self.width - frame.right)
             .margin_bottom((self.height - frame.bottom - TICK_ROW).max(0))
             .y_label_area_size(frame.left)
             .x_label_area_size(TICK_ROW)
@@ -137,6 +149,19 @@ impl<B: DrawingBackend> Canvas<B> {
         self.paint_text(at, align, label)
     }
 
+    /// Writes labels below one another, starting at the top edge of the first.
+    pub(super) fn write_lines(
+        &mut self,
+        (x, top): Point,
+        align: HPos,
+        lines: &[Label],
+    ) -> Drawn<B> {
+        for (row, line) in (0..).zip(lines) {
+            self.write((x, top + row * LINE + LINE / 2), align, line)?;
+        }
+        Ok(())
+    }
+
     /// Writes a label at the first of the `spots` around a mark that is free. Returns whether there
     /// was one.
     pub(super) fn label(&mut self, mark: Point, spots: &[Spot], label: &Label) -> Drawn<B, bool> {
@@ -144,10 +169,6 @@ impl<B: DrawingBackend> Canvas<B> {
             return Ok(false);
         };
 
-        if let Some(end) = spot.leader_end(mark) {
-            self.area
-                .draw(&PathElement::new([mark, end], stroke(SOFT, 1.0)))?;
-        }
         self.paint_text(spot.seen_from(mark), spot.align(), label)?;
         Ok(true)
     }
@@ -211,36 +232,6 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(())
     }
 
-    /// Gives a curve of shares a tooltip for each sample that is not too near the one before it.
-    /// `describe` words a position and its share; the interval follows.
-    pub(super) fn tooltips_of_shares(
-        &mut self,
-        panel: &Panel<B>,
-        frame: Frame,
-        curve: &[Sample],
-        describe: fn(f64, &str) -> String,
-    ) {
-        const HALF_STRIP: i32 = 8 * PX;
-
-        let mut free_from = i32::MIN;
-        for sample in curve {
-            let (x, _) = self.locate(panel, (sample.x, sample.y));
-            if x < free_from {
-                continue;
-            }
-            free_from = x + 2 * HALF_STRIP;
-
-            let share = |share: f64| percent(share.clamp(0.0, 1.0));
-            let text = format!(
-                "{} (95% CI: {})",
-                describe(sample.x.max(0.0), &share(sample.y)),
-                range(&share(sample.low), &share(sample.high))
-            );
-            let strip = Frame::between((x - HALF_STRIP, frame.top), (x + HALF_STRIP, frame.bottom));
-            self.tooltip(strip, text);
-        }
-    }
-
     pub(super) fn tooltip(&mut self, frame: Frame, text: String) {
         self.tooltips.push(Tooltip { frame, text });
     }
@@ -250,18 +241,20 @@ impl<B: DrawingBackend> Canvas<B> {
             return Ok(());
         }
 
-        // plotters centres small letters. One pixel lower, digits and capitals look centred.
+        // plotters centers small letters. One pixel lower, digits and capitals look centered.
         let text = Text::new(label.text.as_str(), (x, y + PX), label.font.style(align));
         self.area.draw(&text)
     }
 }
 
 /// The area between the ends of the intervals of a curve.
-pub(super) fn band(curve: &[Sample], tone: Tone) -> Polygon<(f64, f64)> {
-    let lower = curve.iter().map(|sample| (sample.x, sample.low));
-    let upper = curve.iter().rev().map(|sample| (sample.x, sample.high));
-    let outline: Vec<(f64, f64)> = lower.chain(upper).collect();
-    Polygon::new(outline, tone.colour().mix(0.25))
+pub(super) fn band(curve: &[Sample], color: RGBColor) -> Polygon<(f64, f64)> {
+    let ends = curve
+        .iter()
+        .map(|it| (it.x, it.interval.unwrap_or((it.y, it.y))));
+    let lower = ends.clone().map(|(x, (low, _))| (x, low));
+    let upper = ends.rev().map(|(x, (_, high))| (x, high));
+    Polygon::new(lower.chain(upper).collect::<Vec<_>>(), color.mix(0.18))
 }
 
 /// The first `count` items, or all if there are fewer.
@@ -275,5 +268,5 @@ pub(super) fn rows(count: usize, row_height: i32) -> i32 {
 }
 
 fn missed() -> ShapeStyle {
-    Tone::Failed.colour().mix(0.08).filled()
+    Tone::Failed.color().mix(0.08).filled()
 }

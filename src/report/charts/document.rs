@@ -5,7 +5,7 @@ use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 
 use super::canvas::{Canvas, Draw, Drawn, Tooltip, rows};
-use super::style::{IN_THE_DARK, INK, PX, SOFT, WIDTH};
+use super::style::{IN_THE_DARK, INK, PX, SOFT};
 use super::typography::{Font, Label, is_printable};
 
 /// The space around the drawing in a file.
@@ -14,7 +14,7 @@ pub(super) const MARGIN: i32 = 16 * PX;
 const HEADING_LINE: i32 = 23 * PX;
 const MAX_HEADING_LINES: usize = 4;
 
-/// The CSS apart from colours. A font that is wider than Arial shrinks until its digits are as wide
+/// The CSS apart from colors. A font that is wider than Arial shrinks until its digits are as wide
 /// as Arial's.
 const SHAPES: &str = ".chart,.chart svg{overflow:visible;stroke-linejoin:round}\
                       .chart text{font-size-adjust:ch-width .556}";
@@ -27,21 +27,21 @@ pub(super) struct Heading<'a> {
 }
 
 impl Heading<'_> {
-    fn lines(self) -> Vec<Label> {
-        let mut lines = Font::title(INK).wrap(self.title, WIDTH, MAX_HEADING_LINES);
-        lines.extend(Font::regular(SOFT).wrap(self.subtitle, WIDTH, MAX_HEADING_LINES));
+    fn lines(self, width: i32) -> Vec<Label> {
+        let mut lines = Font::title(INK).wrap(self.title, width, MAX_HEADING_LINES);
+        lines.extend(Font::regular(SOFT).wrap(self.subtitle, width, MAX_HEADING_LINES));
         lines
     }
 }
 
 impl Draw for Heading<'_> {
-    fn height(&self) -> i32 {
-        rows(self.lines().len(), HEADING_LINE) + 10 * PX
+    fn height(&self, width: i32) -> i32 {
+        rows(self.lines(width).len(), HEADING_LINE) + 10 * PX
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
         let mut y = HEADING_LINE / 2;
-        for line in self.lines() {
+        for line in self.lines(canvas.width) {
             canvas.write((0, y), HPos::Left, &line)?;
             y += HEADING_LINE;
         }
@@ -50,34 +50,34 @@ impl Draw for Heading<'_> {
 }
 
 /// An `svg` element that scales with its parent.
-pub(super) fn element(heading: Heading, plot: &impl Draw) -> String {
-    let view = format!("0 0 {WIDTH} {}", plot.height());
+pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String {
+    let view = format!("0 0 {width} {}", plot.height(width));
     let element = html! {
         svg .chart viewBox=(view) role="img" aria-label=(printable(heading.title)) {
-            (PreEscaped(drawing(plot)))
+            (PreEscaped(drawing(plot, width)))
         }
     };
     element.into_string()
 }
 
 /// A whole SVG document.
-pub(super) fn file(heading: Heading, plot: &impl Draw) -> String {
-    let width = WIDTH + 2 * MARGIN;
-    let height = heading.height() + plot.height() + 2 * MARGIN;
-    let below_heading = MARGIN + heading.height();
+pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
+    let full_width = width + 2 * MARGIN;
+    let height = heading.height(width) + plot.height(width) + 2 * MARGIN;
+    let below_heading = MARGIN + heading.height(width);
 
     let document = html! {
-        svg xmlns="http://www.w3.org/2000/svg" .chart width=(width / PX) height=(height / PX)
-            viewBox={ "0 0 " (width) " " (height) } role="img"
+        svg xmlns="http://www.w3.org/2000/svg" .chart width=(full_width / PX) height=(height / PX)
+            viewBox={ "0 0 " (full_width) " " (height) } role="img"
             aria-label=(printable(heading.title))
         {
             style { (PreEscaped(file_style_sheet())) }
-            rect width=(width) height=(height) fill="#FFFFFF" {}
+            rect width=(full_width) height=(height) fill="#FFFFFF" {}
             g transform={ "translate(" (MARGIN) " " (MARGIN) ")" } {
-                (PreEscaped(drawing(&heading)))
+                (PreEscaped(drawing(&heading, width)))
             }
             g transform={ "translate(" (MARGIN) " " (below_heading) ")" } {
-                (PreEscaped(drawing(plot)))
+                (PreEscaped(drawing(plot, width)))
             }
         }
     };
@@ -86,18 +86,18 @@ pub(super) fn file(heading: Heading, plot: &impl Draw) -> String {
 
 /// The CSS in a file. Programs other than browsers skip a media query, but fail on `light-dark()`.
 fn file_style_sheet() -> String {
-    let dark = colour_rules(|_, dark| dark.to_owned());
+    let dark = color_rules(|_, dark| dark.to_owned());
     format!("{SHAPES}@media screen and (prefers-color-scheme:dark){{{dark}}}")
 }
 
 /// The CSS for the charts of a page. They follow its `color-scheme`, which a switch may change.
 pub(crate) fn style_sheet() -> String {
-    SHAPES.to_owned() + &colour_rules(|light, dark| format!("light-dark({light},{dark})"))
+    SHAPES.to_owned() + &color_rules(|light, dark| format!("light-dark({light},{dark})"))
 }
 
-/// Replaces each colour, given its light and dark form. plotters writes colours as attributes,
+/// Replaces each color, given its light and dark form. plotters writes colors as attributes,
 /// which any rule overrides.
-fn colour_rules(replace: fn(&str, &str) -> String) -> String {
+fn color_rules(replace: fn(&str, &str) -> String) -> String {
     let mut rules = String::new();
     for (RGBColor(red, green, blue), dark) in IN_THE_DARK {
         let light = format!("#{red:02X}{green:02X}{blue:02X}");
@@ -110,9 +110,9 @@ fn colour_rules(replace: fn(&str, &str) -> String) -> String {
 }
 
 /// plotters' own document, followed by the tooltips, which it cannot write.
-fn drawing(plot: &impl Draw) -> String {
+fn drawing(plot: &impl Draw, width: i32) -> String {
     let mut svg = String::new();
-    let size = (WIDTH as u32, plot.height() as u32);
+    let size = (width as u32, plot.height(width) as u32);
     let mut canvas = Canvas::new(SVGBackend::with_string(&mut svg, size).into_drawing_area());
     plot.draw(&mut canvas)
         .expect("writing to a string cannot fail");
@@ -124,7 +124,7 @@ fn drawing(plot: &impl Draw) -> String {
     for Tooltip { frame, text } in tooltips {
         let tooltip = html! {
             rect x=(frame.left) y=(frame.top) width=(frame.width())
-                height=(frame.bottom - frame.top) opacity="0"
+                height=(frame.height()) opacity="0"
             {
                 title { (printable(&text)) }
             }
@@ -132,7 +132,11 @@ fn drawing(plot: &impl Draw) -> String {
         svg += &tooltip.into_string();
         svg.push('\n');
     }
+
+    // plotters spells out defaults, which would take a tenth of a large map.
     svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)
+        .replace(" opacity=\"1\"", "")
+        .replace(" stroke=\"none\" stroke-width=\"1\"", "")
 }
 
 fn printable(text: &str) -> String {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::axis::Axis;
 use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
 use super::layout::Frame;
+use super::legend::{HALF_SYMBOL, Legend};
 use super::style::{INK, PX, SOFT, Tone, WIDTH};
 use super::typography::{Font, LINE, Label};
 use super::values::Value;
@@ -31,7 +32,7 @@ pub struct Fit {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Pair {
     pub name: String,
-    /// Neighbours in the same block share a scale. Lines divide the blocks.
+    /// Neighbors in the same block share a scale. Lines divide the blocks.
     pub block: usize,
     pub measured: Value,
     pub predicted: Value,
@@ -48,7 +49,7 @@ struct BarColumn {
 }
 
 impl Draw for Fit {
-    fn height(&self) -> i32 {
+    fn height(&self, _width: i32) -> i32 {
         LEGEND_ROW + rows(self.shown().len(), PAIR_ROW) + rows(self.footnote_lines().len(), LINE)
     }
 
@@ -150,17 +151,14 @@ impl Pair {
 }
 
 fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> Drawn<B> {
-    const SWATCH: i32 = 20 * PX;
-
-    let y = LINE / 2;
-    let mut left = 0;
-    for (name, style) in bars(Tone::Neutral) {
-        let corners = [(left, y - HALF_BAR), (left + SWATCH, y + HALF_BAR)];
+    let (names, styles): (Vec<_>, Vec<_>) = bars(Tone::Neutral).into_iter().unzip();
+    let centers = Legend::new(names.into_iter(), WIDTH).draw(canvas, 0)?;
+    for ((x, y), style) in centers.into_iter().zip(styles) {
+        let corners = [
+            (x - HALF_SYMBOL, y - HALF_BAR),
+            (x + HALF_SYMBOL, y + HALF_BAR),
+        ];
         canvas.area.draw(&Rectangle::new(corners, style))?;
-
-        let label = Font::regular(INK).fit(name, WIDTH);
-        canvas.write((left + SWATCH + GAP, y), HPos::Left, &label)?;
-        left += SWATCH + label.width() + 3 * GAP;
     }
     Ok(())
 }
@@ -168,8 +166,8 @@ fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> Drawn<B> {
 /// The names and looks of the two bars of a pair.
 fn bars(tone: Tone) -> [(&'static str, ShapeStyle); 2] {
     [
-        ("measured", tone.colour().filled()),
-        ("predicted", tone.colour().mix(0.4).filled()),
+        ("measured", tone.color().filled()),
+        ("predicted", tone.color().mix(0.4).filled()),
     ]
 }
 

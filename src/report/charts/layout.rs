@@ -11,9 +11,6 @@ pub(super) type Point = (i32, i32);
 /// The least distance between two texts in one line.
 const TEXT_GAP: i32 = 2 * PX;
 
-/// The squares at the start of a line from a mark, in which it may touch another such line.
-const LEADER_START: usize = 3;
-
 /// A rectangle in the picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Frame {
@@ -26,12 +23,10 @@ pub(super) struct Frame {
 /// Where a label may stand, seen from what it names.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Spot {
-    /// Pixels to the right, up to the nearest edge of the label; to its centre if 0.
+    /// Pixels to the right, up to the nearest edge of the label; to its center if 0.
     pub(super) right: i32,
     /// Pixels down, to the middle of the label.
     pub(super) down: i32,
-    /// For a label on an upright line from its mark: the pixels from that line to its centre.
-    shift: Option<i32>,
 }
 
 /// What a picture already has.
@@ -40,10 +35,6 @@ pub(super) struct Layout {
     bounds: Frame,
     texts: Vec<Frame>,
     marks: Vec<Frame>,
-    /// The marks that have only their labels to tell them apart.
-    dots: Vec<Point>,
-    /// The lines from marks to their labels, without their starts, which close marks share.
-    leaders: Vec<Frame>,
 }
 
 impl Frame {
@@ -81,6 +72,20 @@ impl Frame {
         self.right - self.left
     }
 
+    pub(super) fn height(self) -> i32 {
+        self.bottom - self.top
+    }
+
+    /// The frame with a margin on all sides, which may be negative.
+    pub(super) fn grown(self, margin: i32) -> Frame {
+        Frame {
+            left: self.left - margin,
+            top: self.top - margin,
+            right: self.right + margin,
+            bottom: self.bottom + margin,
+        }
+    }
+
     pub(super) fn overlaps(self, other: Frame) -> bool {
         self.left < other.right
             && other.left < self.right
@@ -97,8 +102,6 @@ impl Frame {
 }
 
 impl Spot {
-    pub(super) const HERE: Spot = Spot::new(0, 0);
-
     /// Around a dot on a curve, the best first.
     pub(super) const AROUND: [Spot; 13] = [
         Spot::new(0, -17),
@@ -117,32 +120,11 @@ impl Spot {
     ];
 
     pub(super) const fn new(right: i32, down: i32) -> Spot {
-        Spot {
-            right,
-            down,
-            shift: None,
-        }
-    }
-
-    /// Above or below the mark, with an upright line to it.
-    pub(super) const fn shifted(shift: i32, down: i32) -> Spot {
-        Spot {
-            right: 0,
-            down,
-            shift: Some(shift),
-        }
-    }
-
-    /// In pixels, along the axes.
-    pub(super) fn distance(self) -> i32 {
-        self.right.abs() + self.down.abs()
+        Spot { right, down }
     }
 
     pub(super) fn seen_from(self, (x, y): Point) -> Point {
-        (
-            x + (self.right + self.shift.unwrap_or(0)) * PX,
-            y + self.down * PX,
-        )
+        (x + self.right * PX, y + self.down * PX)
     }
 
     /// A label extends away from what it names.
@@ -152,20 +134,6 @@ impl Spot {
             0 => HPos::Center,
             _ => HPos::Right,
         }
-    }
-
-    /// The end of a line from the mark to a label that is too far away to do without.
-    pub(super) fn leader_end(self, mark: Point) -> Option<Point> {
-        const FAR: i32 = 20;
-
-        let before_label = if self.right.abs() >= FAR {
-            Spot::new(self.right - 2 * self.right.signum(), self.down)
-        } else if self.shift.is_some() {
-            Spot::new(0, self.down - LINE / PX / 2 * self.down.signum())
-        } else {
-            return None;
-        };
-        Some(before_label.seen_from(mark))
     }
 
     fn frame(self, mark: Point, width: i32) -> Frame {
@@ -179,8 +147,6 @@ impl Layout {
             bounds,
             texts: Vec::new(),
             marks: Vec::new(),
-            dots: Vec::new(),
-            leaders: Vec::new(),
         }
     }
 
@@ -197,13 +163,6 @@ impl Layout {
         self.marks.push(frame);
     }
 
-    /// Keeps later labels off a dot, and those of other dots so far away that they cannot pass for
-    /// its own.
-    pub(super) fn add_dot(&mut self, centre: Point, radius: i32) {
-        self.add_mark(Frame::around(centre, radius));
-        self.dots.push(centre);
-    }
-
     /// Keeps later labels off a line through these points.
     pub(super) fn add_line(&mut self, points: &[Point]) {
         for &[from, to] in points.array_windows() {
@@ -215,65 +174,35 @@ impl Layout {
     pub(super) fn reserve(&mut self, mark: Point, spots: &[Spot], width: i32) -> Option<Spot> {
         let spot = *spots
             .iter()
-            .find(|spot| self.is_free(mark, **spot, width))?;
+            .find(|spot| self.is_free(spot.frame(mark, width)))?;
 
         self.add_text(spot.frame(mark, width));
-        if let Some(end) = spot.leader_end(mark) {
-            self.add_line(&[mark, end]);
-            self.leaders
-                .extend(frames_along(mark, end).skip(LEADER_START));
-        }
         Some(spot)
     }
 
-    /// Whether a label above or below its mark is as near to another dot.
-    fn could_name_another(&self, mark: Point, spot: Spot, frame: Frame) -> bool {
-        let reach = (spot.down.abs() * PX - LINE / 2 + 4 * PX).max(0);
-        let near = Frame {
-            top: frame.top - reach,
-            bottom: frame.bottom + reach,
-            ..frame
-        };
-
-        self.dots
-            .iter()
-            .filter(|&&dot| dot != mark)
-            .any(|&dot| near.overlaps(Frame::around(dot, PX)))
+    /// Whether a frame is within the picture, and clear of all texts and marks.
+    pub(super) fn is_free(&self, frame: Frame) -> bool {
+        self.bounds.contains(frame)
+            && !self.has_text_in(frame)
+            && !self.marks.iter().any(|mark| mark.overlaps(frame))
     }
 
-    fn is_free(&self, mark: Point, spot: Spot, width: i32) -> bool {
-        if spot.shift.is_some_and(|shift| shift.abs() * PX > width / 2) {
-            return false;
-        }
-
-        let frame = spot.frame(mark, width);
-        let mut taken = self.texts.iter().chain(&self.marks);
-        if !self.bounds.contains(frame) || taken.any(|other| other.overlaps(frame)) {
-            return false;
-        }
-
-        let Some(end) = spot.leader_end(mark) else {
-            return !self.could_name_another(mark, spot, frame);
-        };
-        let crosses = |others: &[Frame], part| others.iter().any(|other| other.overlaps(part));
-        let mut parts = frames_along(mark, end).enumerate();
-        !parts.any(|(step, part)| {
-            crosses(&self.texts, part) || (step >= LEADER_START && crosses(&self.leaders, part))
-        })
+    pub(super) fn has_text_in(&self, frame: Frame) -> bool {
+        self.texts.iter().any(|text| text.overlaps(frame))
     }
 }
 
 /// Small squares that cover a straight line.
-fn frames_along((x, y): Point, (end_x, end_y): Point) -> impl Iterator<Item = Frame> {
+pub(super) fn frames_along((x, y): Point, (end_x, end_y): Point) -> impl Iterator<Item = Frame> {
     const STEP: i32 = 4 * PX;
     const RADIUS: i32 = 3 * PX / 2;
 
     let steps = (end_x - x).abs().max((end_y - y).abs()) / STEP + 1;
     (0..=steps).map(move |step| {
-        let centre = (
+        let center = (
             x + (end_x - x) * step / steps,
             y + (end_y - y) * step / steps,
         );
-        Frame::around(centre, RADIUS)
+        Frame::around(center, RADIUS)
     })
 }

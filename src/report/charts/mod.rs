@@ -6,21 +6,24 @@
 
 mod axis;
 pub(crate) mod bars;
+mod callouts;
 mod canvas;
 mod document;
 pub mod fit;
-pub(crate) mod latency;
+pub(crate) mod heatmap;
 mod layout;
+mod legend;
+pub(crate) mod lines;
+pub(crate) mod map;
 #[cfg(feature = "png")]
 mod raster;
 pub(crate) mod setting;
+mod shape;
 pub mod story;
 mod style;
-pub(crate) mod timeline;
 pub(crate) mod trade_off;
 mod typography;
 pub mod values;
-pub(crate) mod visibility;
 
 use plotters::prelude::DrawingBackend;
 use serde::{Deserialize, Serialize};
@@ -29,6 +32,7 @@ use canvas::{Canvas, Draw, Drawn};
 use document::Heading;
 pub(crate) use document::style_sheet;
 pub use style::Tone;
+use style::{WIDE, WIDTH};
 
 /// The outline of the continents as JSON: rings of `[longitude, latitude]` in tenths of a degree.
 ///
@@ -51,10 +55,10 @@ pub struct Chart {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Plot {
-    Visibility(visibility::Visibility),
-    Latency(latency::Latency),
+    Map(map::Map),
+    Lines(lines::Lines),
     Bars(bars::Bars),
-    Timeline(timeline::Timeline),
+    Heatmap(heatmap::Heatmap),
     Setting(setting::Setting),
     TradeOff(trade_off::TradeOff),
     Fit(fit::Fit),
@@ -77,13 +81,14 @@ impl Chart {
     pub fn of_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
         let bars = values.into_iter().map(|value| bars::Bar {
             name: value.name,
-            value: values::Value {
+            value: Some(values::Value {
+                bounds: None,
                 number: Some(values::for_drawing(value.number)),
                 is_at_least: false,
                 text: value.text,
                 interval: String::new(),
-            },
-            remark: String::new(),
+            }),
+            ..bars::Bar::default()
         });
 
         Chart {
@@ -99,20 +104,38 @@ impl Chart {
 
     /// A file of its own, with the title inside. It follows the reader's dark mode.
     pub fn to_svg(&self) -> String {
-        document::file(self.heading(), &self.plot)
+        document::file(self.heading(), &self.plot, self.file_width())
     }
 
-    /// The chart as a PNG file, at twice the size; `None` without the feature `png`.
+    /// The chart as a PNG file; `None` without the feature `png`.
     pub fn to_png(&self) -> Option<Vec<u8>> {
         #[cfg(feature = "png")]
-        return Some(raster::png(self.heading(), &self.plot));
+        return Some(raster::png(self.heading(), &self.plot, self.file_width()));
         #[cfg(not(feature = "png"))]
         None
     }
 
     /// An `svg` element without the title, for a page that has the `style_sheet`.
     pub fn to_element(&self) -> String {
-        document::element(self.heading(), &self.plot)
+        document::element(self.heading(), &self.plot, WIDTH)
+    }
+
+    /// The same for a screen that is about twice as wide; `None` if the chart has no use for that.
+    pub(crate) fn to_wide_element(&self) -> Option<String> {
+        self.is_wide()
+            .then(|| document::element(self.heading(), &self.plot, WIDE))
+    }
+
+    pub(crate) fn is_wide(&self) -> bool {
+        match &self.plot {
+            Plot::Map(_) => true,
+            Plot::Lines(lines) => lines.has_several_facets(),
+            _ => false,
+        }
+    }
+
+    fn file_width(&self) -> i32 {
+        if self.is_wide() { WIDE } else { WIDTH }
     }
 
     fn heading(&self) -> Heading<'_> {
@@ -124,25 +147,25 @@ impl Chart {
 }
 
 impl Draw for Plot {
-    fn height(&self) -> i32 {
+    fn height(&self, width: i32) -> i32 {
         match self {
-            Plot::Visibility(plot) => plot.height(),
-            Plot::Latency(plot) => plot.height(),
-            Plot::Bars(plot) => plot.height(),
-            Plot::Timeline(plot) => plot.height(),
-            Plot::Setting(plot) => plot.height(),
-            Plot::TradeOff(plot) => plot.height(),
-            Plot::Fit(plot) => plot.height(),
-            Plot::Story(plot) => plot.height(),
+            Plot::Map(plot) => plot.height(width),
+            Plot::Lines(plot) => plot.height(width),
+            Plot::Bars(plot) => plot.height(width),
+            Plot::Heatmap(plot) => plot.height(width),
+            Plot::Setting(plot) => plot.height(width),
+            Plot::TradeOff(plot) => plot.height(width),
+            Plot::Fit(plot) => plot.height(width),
+            Plot::Story(plot) => plot.height(width),
         }
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
         match self {
-            Plot::Visibility(plot) => plot.draw(canvas),
-            Plot::Latency(plot) => plot.draw(canvas),
+            Plot::Map(plot) => plot.draw(canvas),
+            Plot::Lines(plot) => plot.draw(canvas),
             Plot::Bars(plot) => plot.draw(canvas),
-            Plot::Timeline(plot) => plot.draw(canvas),
+            Plot::Heatmap(plot) => plot.draw(canvas),
             Plot::Setting(plot) => plot.draw(canvas),
             Plot::TradeOff(plot) => plot.draw(canvas),
             Plot::Fit(plot) => plot.draw(canvas),

@@ -1,5 +1,5 @@
 //! Charts as PNG. plotters paints without smoothing, so each is painted in units, and then averaged
-//! down to twice its size in pixels.
+//! down to about three times its size in pixels, which fills a slide.
 
 use std::sync::Once;
 
@@ -8,19 +8,19 @@ use plotters::style::register_font;
 
 use super::canvas::{Canvas, Draw, Drawn};
 use super::document::{Heading, MARGIN};
-use super::style::{PX, WIDTH};
+use super::style::PX;
 use super::typography::FAMILY;
 
 /// The units in a pixel of the file, in each direction.
-const SHRINK: usize = PX as usize / 2;
+const SHRINK: usize = PX as usize / 3;
 /// Red, green and blue.
 const CHANNELS: usize = 3;
 
 /// The bytes of the file.
-pub(super) fn png(heading: Heading, plot: &impl Draw) -> Vec<u8> {
+pub(super) fn png(heading: Heading, plot: &impl Draw, width: i32) -> Vec<u8> {
     register_fonts();
-    let width = (WIDTH + 2 * MARGIN) as usize;
-    let height = (heading.height() + plot.height() + 2 * MARGIN) as usize;
+    let height = (heading.height(width) + plot.height(width) + 2 * MARGIN) as usize;
+    let width = (width + 2 * MARGIN) as usize;
 
     let mut large = vec![u8::MAX; width * height * CHANNELS];
     let backend = BitMapBackend::with_buffer(&mut large, (width as u32, height as u32));
@@ -49,8 +49,8 @@ fn register_fonts() {
 
 fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> Drawn<B> {
     let area = backend.into_drawing_area();
-    let inside = area.margin(MARGIN, MARGIN, MARGIN, MARGIN);
-    let (top, rest) = inside.split_vertically(heading.height());
+    let inside = Canvas::new(area.margin(MARGIN, MARGIN, MARGIN, MARGIN));
+    let (top, rest) = inside.area.split_vertically(heading.height(inside.width));
 
     heading.draw(&mut Canvas::new(top))?;
     plot.draw(&mut Canvas::new(rest))
@@ -62,7 +62,7 @@ fn shrink(large: &[u8], width: usize) -> Vec<u8> {
     for band in large.chunks_exact(width * CHANNELS * SHRINK) {
         let mut sums = vec![0; width / SHRINK * CHANNELS];
         for row in band.chunks_exact(width * CHANNELS) {
-            for (column, unit) in row.chunks_exact(CHANNELS).enumerate() {
+            for (column, unit) in (0..width / SHRINK * SHRINK).zip(row.chunks_exact(CHANNELS)) {
                 let first = column / SHRINK * CHANNELS;
                 sums[first] += usize::from(unit[0]);
                 sums[first + 1] += usize::from(unit[1]);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::math::log10;
 
-use super::axis::{Axis, TWO_DECADES, Tick};
+use super::axis::{Axis, LOG_SCALE, TWO_DECADES, Tick};
 use super::canvas::{Canvas, Draw, Drawn, Panel, TICK_ROW, TITLE_ROW, at_most, band};
 use super::layout::{Frame, Point, Spot};
 use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
@@ -40,8 +40,6 @@ pub(crate) struct SettingPoint {
     /// Such as `60 s`.
     pub(crate) name: String,
     pub(crate) value: Value,
-    /// The ends of the value's 95 % interval.
-    pub(crate) interval: Option<(f64, f64)>,
     /// Whether the value misses its goal.
     pub(crate) misses: bool,
     /// Whether the answer recommends this value of the setting.
@@ -57,7 +55,7 @@ struct Dot<'a> {
 }
 
 impl Draw for Setting {
-    fn height(&self) -> i32 {
+    fn height(&self, _width: i32) -> i32 {
         BOTTOM + TICK_ROW + TITLE_ROW
     }
 
@@ -65,30 +63,38 @@ impl Draw for Setting {
         let y = self.figure_axis();
         let dots = self.dots(&y);
         let x = setting_axis(&dots);
-        let frame = Canvas::<B>::frame_for(TOP..BOTTOM, &x, &y);
+        let frame = canvas.frame_for(TOP..BOTTOM, &x, &y);
         let mut panel = canvas.panel(frame, &x, &y)?;
-        let scale = if self.is_logarithmic() {
-            ", logarithmic"
-        } else {
-            ""
-        };
-        canvas.x_title(frame, &format!("{}{scale}", self.name))?;
+        let mut title = self.name.clone();
+        if self.is_logarithmic() {
+            title += &format!(" ({LOG_SCALE})");
+        }
+        canvas.x_title(frame, &title)?;
 
         if y.is_logarithmic() {
-            let remark = Font::regular(SOFT).fit("logarithmic", WIDTH);
+            let remark = Font::regular(SOFT).fit(LOG_SCALE, WIDTH);
             canvas.write((0, LINE / 2), HPos::Left, &remark)?;
         }
         if let Some(limit) = &self.limit {
             canvas.horizontal_limit(&mut panel, limit)?;
         }
         self.draw_line(canvas, &mut panel, &dots)?;
-        for dot in &dots {
+        let mut order = by_importance(&dots);
+        for dot in order.iter().rev() {
             self.draw_dot(canvas, &mut panel, dot)?;
         }
 
-        // The answer gets the best place, then the limit, then the other values.
-        let order = by_importance(&dots);
-        let chosen = dots.iter().filter(|dot| dot.point.is_chosen).count();
+        // A search ends with a cluster of dots, which can take only one label.
+        let mut labeled: Vec<Frame> = Vec::new();
+        order.retain(|dot| {
+            let area = Frame::around(dot.locate(canvas, &panel), 8 * PX);
+            let is_apart = !labeled.iter().any(|it| it.overlaps(area));
+            labeled.extend(is_apart.then_some(area));
+            is_apart
+        });
+
+        // The solution gets the best position, then the threshold, then the other values.
+        let chosen = order.iter().filter(|dot| dot.point.is_chosen).count();
         for dot in &order[..chosen] {
             label_dot(canvas, &panel, dot)?;
         }
@@ -185,8 +191,8 @@ impl Setting {
             let samples: Vec<Sample> = stretch.iter().filter_map(Dot::sample).collect();
             let points: Vec<(f64, f64)> = samples.iter().map(|at| (at.x, at.y)).collect();
             if points.len() > 1 {
-                panel.draw_series([band(&samples, self.tone)])?;
-                canvas.curve(panel, &points, stroke(self.tone.colour(), 2.5))?;
+                panel.draw_series([band(&samples, self.tone.color())])?;
+                canvas.curve(panel, &points, stroke(self.tone.color(), 2.5))?;
             }
         }
         Ok(())
@@ -212,7 +218,7 @@ impl Setting {
                 (x + 6 * PX, y + 5 * PX),
                 (x - 6 * PX, y + 5 * PX),
             ];
-            canvas.area.draw(&Polygon::new(arrow, tone.colour()))?;
+            canvas.area.draw(&Polygon::new(arrow, tone.color()))?;
         } else if dot.point.is_chosen {
             let foot = (dot.x, panel.y_range().start);
             let top = (dot.x, dot.y.unwrap_or_default());
@@ -221,7 +227,7 @@ impl Setting {
         } else if self.shown().len() <= MAX_DOTS {
             canvas
                 .area
-                .draw(&Circle::new(at, 4 * PX, tone.colour().filled()))?;
+                .draw(&Circle::new(at, 4 * PX, tone.color().filled()))?;
         }
 
         let text = format!("{}: {}", dot.point.name, dot.point.value.with_interval());
@@ -232,19 +238,16 @@ impl Setting {
 }
 
 impl Dot<'_> {
-    /// Whether the value lies above the panel, or is only a lower bound.
+    /// Whether the value lies above the panel, or has no upper bound.
     fn is_higher(&self) -> bool {
-        self.y.is_none() || self.point.value.is_at_least
+        self.y.is_none() || (self.point.value.is_at_least && self.point.value.bounds.is_none())
     }
 
     fn sample(&self) -> Option<Sample> {
-        let y = self.y?;
-        let (low, high) = self.point.interval.unwrap_or((y, y));
         Some(Sample {
             x: self.x,
-            y,
-            low,
-            high,
+            y: self.y?,
+            interval: self.point.value.bounds,
         })
     }
 
@@ -288,7 +291,18 @@ fn label_dot<B: DrawingBackend>(canvas: &mut Canvas<B>, panel: &Panel<B>, dot: &
         Font::regular(INK)
     };
 
-    let label = font.fit(&dot.point.value.text, WIDTH / 2);
+    let SettingPoint {
+        name,
+        value,
+        is_chosen,
+        ..
+    } = dot.point;
+    let text = if *is_chosen {
+        format!("{} at {name}", value.text)
+    } else {
+        value.text.clone()
+    };
+    let label = font.fit(&text, WIDTH / 2);
     canvas.label(dot.locate(canvas, panel), &Spot::AROUND, &label)?;
     Ok(())
 }

@@ -84,7 +84,7 @@ struct Pin {
 }
 
 impl Draw for Story {
-    fn height(&self) -> i32 {
+    fn height(&self, _width: i32) -> i32 {
         let lanes = (0..self.lanes().len()).map(|lane| self.lane_height(lane));
         let steps = self.steps().iter().map(Step::height);
         lanes.sum::<i32>() + SCALE_ROW + GAP + steps.sum::<i32>()
@@ -180,7 +180,7 @@ impl Story {
         let mut bars = Vec::new();
         for period in at_most(MAX_STEPS, &self.lanes[position].periods) {
             let left = self.x_of(period.from).min(WIDTH - MIN_PERIOD);
-            // The gap separates periods of one colour.
+            // The gap separates periods of one color.
             let right = (self.x_of(period.to) - PX).max(left + MIN_PERIOD);
             let frame = Frame::between((left, top), (right, bottom));
             draw_period(canvas, frame, period.tone)?;
@@ -246,7 +246,7 @@ impl Step {
 /// A tint would hide a short period.
 fn draw_period<B: DrawingBackend>(canvas: &Canvas<B>, frame: Frame, tone: Tone) -> Drawn<B> {
     let style = if frame.width() <= 2 * MIN_PERIOD {
-        tone.colour().filled()
+        tone.color().filled()
     } else {
         tone.tint()
     };
@@ -300,13 +300,13 @@ fn label_inside<B: DrawingBackend>(
 
 fn draw_number<B: DrawingBackend>(
     canvas: &mut Canvas<B>,
-    centre: Point,
+    center: Point,
     number: usize,
     tone: Tone,
 ) -> Drawn<B> {
-    let disc = Circle::new(centre, RADIUS, tone.ink().filled());
+    let disc = Circle::new(center, RADIUS, tone.ink().filled());
     canvas.area.draw(&disc)?;
 
     let label = Font::bold(PAPER).fit(&number.to_string(), 2 * RADIUS);
-    canvas.write(centre, HPos::Center, &label)
+    canvas.write(center, HPos::Center, &label)
 }

@@ -1,4 +1,4 @@
-//! The sizes and colours of all charts.
+//! The sizes and colors of all charts.
 
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
@@ -7,9 +7,11 @@ use edgelag_model::case::Figure;
 
 /// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
 pub(super) const PX: i32 = 10;
-/// The width of every chart. Text of 15 px still has 12.2 px on a phone of 390 px with margins of
+/// The width of a chart. Text of 15 px still has 12.2 px on a phone of 390 px with margins of
 /// 16 px.
 pub(super) const WIDTH: i32 = 440 * PX;
+/// The width of maps and small multiples, where there is room for it.
+pub(super) const WIDE: i32 = 860 * PX;
 
 pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
 pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
@@ -17,15 +19,25 @@ pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
 pub(super) const SOFT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
 
 const NEUTRAL: RGBColor = RGBColor(0x66, 0x71, 0x7e);
-// Vermilion and blue are those of Okabe and Ito (2008), which colour-blind readers can tell apart.
+// Vermilion and blue are those of Okabe and Ito (2008), which color-blind readers can tell apart.
 const OLD: RGBColor = RGBColor(0xd5, 0x5e, 0x00);
 const OLD_INK: RGBColor = RGBColor(0xa8, 0x44, 0x00);
 const NEW: RGBColor = RGBColor(0x00, 0x72, 0xb2);
 const NEW_INK: RGBColor = RGBColor(0x00, 0x5a, 0x8e);
 const FAILED: RGBColor = RGBColor(0xa0, 0x1a, 0x58);
 
-/// Each colour, and the one that replaces it in dark mode.
-pub(super) const IN_THE_DARK: [(RGBColor, &str); 9] = [
+pub(super) const SEA: RGBColor = RGBColor(0xf4, 0xf7, 0xfa);
+pub(super) const GROUND: RGBColor = RGBColor(0xdf, 0xe5, 0xeb);
+
+const GREEN: RGBColor = RGBColor(0x00, 0x8a, 0x63);
+const GOLD: RGBColor = RGBColor(0xb0, 0x85, 0x00);
+const VIOLET: RGBColor = RGBColor(0x82, 0x50, 0xdf);
+
+/// For lines whose colors only tell them apart. None of them looks like stale reads or errors.
+pub(super) const SERIES: [RGBColor; 6] = [NEW, INK, GREEN, GOLD, VIOLET, NEUTRAL];
+
+/// Each color, and the one that replaces it in dark mode.
+pub(super) const IN_THE_DARK: [(RGBColor, &str); 14] = [
     (PAPER, "#15181c"),
     (INK, "#e8eaed"),
     (SOFT, "#a3acb7"),
@@ -35,9 +47,14 @@ pub(super) const IN_THE_DARK: [(RGBColor, &str); 9] = [
     (NEW, "#56b4e9"),
     (NEW_INK, "#8ccdf2"),
     (FAILED, "#ff85b8"),
+    (SEA, "#1b1f25"),
+    (GROUND, "#2c333c"),
+    (GREEN, "#4cc9a0"),
+    (GOLD, "#e3c14a"),
+    (VIOLET, "#b795f7"),
 ];
 
-/// What a colour means, in every chart and table.
+/// What a color means, in every chart and table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Tone {
@@ -47,13 +64,13 @@ pub enum Tone {
     New,
     /// Magenta: a failed operation, a lost write, or a missed goal.
     Failed,
-    /// Grey: times, loads and costs.
+    /// Gray: times, loads and costs.
     #[default]
     Neutral,
 }
 
 impl Tone {
-    /// The colour of the bars and lines of a figure.
+    /// The color of the bars and lines of a figure.
     pub(crate) fn of(figure: Figure) -> Tone {
         match figure {
             Figure::StaleRate | Figure::Staleness(_) => Tone::Old,
@@ -64,7 +81,7 @@ impl Tone {
     }
 
     /// For lines, bars and dots.
-    pub(super) fn colour(self) -> RGBColor {
+    pub(super) fn color(self) -> RGBColor {
         match self {
             Tone::Old => OLD,
             Tone::New => NEW,
@@ -85,11 +102,11 @@ impl Tone {
 
     /// For areas. It is translucent, and so suits light and dark paper.
     pub(super) fn tint(self) -> ShapeStyle {
-        self.colour().mix(0.17).filled()
+        self.color().mix(0.17).filled()
     }
 }
 
 /// A line that is this many pixels wide.
-pub(super) fn stroke(colour: impl Color, pixels: f64) -> ShapeStyle {
-    colour.stroke_width((pixels * f64::from(PX)) as u32)
+pub(super) fn stroke(color: impl Color, pixels: f64) -> ShapeStyle {
+    color.stroke_width((pixels * f64::from(PX)) as u32)
 }

@@ -22,7 +22,7 @@ const ELLIPSIS: char = '…';
 pub(super) struct Font {
     size: i32,
     is_bold: bool,
-    colour: RGBColor,
+    color: RGBColor,
 }
 
 /// One line of text.
@@ -33,29 +33,29 @@ pub(super) struct Label {
 }
 
 impl Font {
-    pub(super) fn regular(colour: RGBColor) -> Font {
+    pub(super) fn regular(color: RGBColor) -> Font {
         Font {
             size: SIZE,
             is_bold: false,
-            colour,
+            color,
         }
     }
 
-    pub(super) fn bold(colour: RGBColor) -> Font {
+    pub(super) fn bold(color: RGBColor) -> Font {
         Font {
             is_bold: true,
-            ..Font::regular(colour)
+            ..Font::regular(color)
         }
     }
 
-    pub(super) fn title(colour: RGBColor) -> Font {
+    pub(super) fn title(color: RGBColor) -> Font {
         Font {
             size: TITLE_SIZE,
-            ..Font::bold(colour)
+            ..Font::bold(color)
         }
     }
 
-    /// The font for plotters, centred vertically on its point.
+    /// The font for plotters, centered vertically on its point.
     pub(super) fn style(self, align: HPos) -> TextStyle<'static> {
         /// plotters' backends divide sizes by this.
         const BACKEND_DIVISOR: f64 = 1.24;
@@ -67,7 +67,7 @@ impl Font {
         };
         let size = f64::from(self.size) * BACKEND_DIVISOR;
         let font = FontDesc::new(FAMILY.into(), size, weight);
-        font.color(&self.colour).pos(Pos::new(align, VPos::Center))
+        font.color(&self.color).pos(Pos::new(align, VPos::Center))
     }
 
     /// The text, or as much of its start as fits into `room`, with an ellipsis.

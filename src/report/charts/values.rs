@@ -29,6 +29,9 @@ pub struct Value {
     /// Such as `4.7 to 4.8 ms`; empty if the interval is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub interval: String,
+    /// The ends of that interval or, for a maximum, the value and its upper bound.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bounds: Option<(f64, f64)>,
 }
 
 /// The limit of a goal.
@@ -46,8 +49,8 @@ pub(crate) struct Limit {
 pub(crate) struct Sample {
     pub(crate) x: f64,
     pub(crate) y: f64,
-    pub(crate) low: f64,
-    pub(crate) high: f64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) interval: Option<(f64, f64)>,
 }
 
 impl Quantity {
@@ -62,25 +65,11 @@ impl Quantity {
 
 impl Sample {
     /// An estimate at `x`, with the digits that a chart can show.
-    pub(crate) fn of(x: f64, estimate: &Estimate) -> Sample {
-        let (low, high) = estimate
-            .interval
-            .unwrap_or((estimate.value, estimate.value));
-        Sample {
-            x: for_drawing(x),
-            y: for_drawing(estimate.value),
-            low: for_drawing(low),
-            high: for_drawing(high),
-        }
-    }
-
-    /// A point without any doubt.
-    pub(crate) fn exact(x: f64, y: f64) -> Sample {
+    pub(crate) fn new(x: f64, estimate: &Estimate) -> Sample {
         Sample {
             x,
-            y,
-            low: y,
-            high: y,
+            y: for_drawing(estimate.value),
+            interval: bounds(estimate),
         }
     }
 }
@@ -93,6 +82,13 @@ impl Value {
         }
         format!("{} (95% CI: {})", self.text, self.interval)
     }
+}
+
+/// The interval of an estimate, unless it is open.
+pub(crate) fn bounds(estimate: &Estimate) -> Option<(f64, f64)> {
+    let (low, high) = estimate.interval?;
+    high.is_finite()
+        .then(|| (for_drawing(low), for_drawing(high)))
 }
 
 /// A finite number with the four digits that a chart can show. More would only fill `run.json`.

@@ -30,6 +30,17 @@ pub(super) fn all_metrics(tables: &[Table]) -> Markup {
     }
 }
 
+pub(super) fn by_location(values: Option<&Table>) -> Markup {
+    html! {
+        @if let Some(values) = values {
+            details #by-location {
+                summary { "Metrics by location" }
+                (table(values, Intervals::BelowValues))
+            }
+        }
+    }
+}
+
 /// `resolved` is the whole scenario; if it is empty, each variant has a text of its own.
 pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
     html! {
@@ -53,12 +64,8 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
     html! {
         details {
             summary { "Data and charts to download" }
-            @if !charts.is_empty() {
-                p .soft { "The charts are part of this page." }
-                (chart_links(charts))
-            }
             p .soft {
-                "The tables and other files are beside this page, in the results folder. "
+                "These files are next to this page, in the results folder. "
                 "Their links do not work if the page was sent alone."
             }
             dl .files {
@@ -107,13 +114,16 @@ fn is_plain(name: &str) -> bool {
         .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }
 
-/// `None` unless the file is a table or the PNG of a chart: the list of files may be forged.
+/// `None` unless the file is a table or a chart: the list of files may be forged.
 fn description(file: &str, charts: &[&Chart]) -> Option<String> {
     if let Some(table) = TABLES.iter().find(|table| table.name == file) {
         return Some(table.about.replace('`', ""));
     }
 
-    let name = file.strip_suffix(".png").filter(|name| is_plain(name))?;
+    let name = file
+        .strip_suffix(".svg")
+        .or(file.strip_suffix(".png"))
+        .filter(|name| is_plain(name))?;
     let chart = charts.iter().find(|chart| chart.name == name)?;
     Some(chart.title.clone())
 }

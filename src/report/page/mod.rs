@@ -3,27 +3,27 @@
 //! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
 //! and all of them are escaped.
 
+mod figures;
 mod folds;
 mod head;
+mod impact;
+mod overview;
 mod prose;
-mod simulated;
 mod tables;
-mod verdict;
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Markup, html};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::charts::{self, Chart};
+use crate::charts::{self, Chart, Plot};
 use crate::part::Part;
-use crate::summary::illustration::Illustrations;
-use crate::summary::{RunSummary, Table};
+use crate::summary::illustration::{CHART_NAMES, Illustrations};
+use crate::summary::{Fact, RunSummary, Table, unbroken};
 use crate::text::grid::shorten;
 use folds::VariantText;
 pub use head::{csp_hash, head};
-use prose::{heading, unbroken, with_code};
+use prose::{heading, with_code};
 use tables::Intervals;
-use verdict::MAX_QUESTION_CHARACTERS;
 
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
@@ -32,6 +32,9 @@ pub const PAGE: &str = "report.html";
 pub const THEME: &str = include_str!("theme.css");
 
 const STYLE: &str = include_str!("style.css");
+
+/// A longer title or question loses its middle, so that it cannot push the summary off the screen.
+const MAX_QUESTION_CHARACTERS: usize = 300;
 
 fn style() -> String {
     [THEME, STYLE, &charts::style_sheet()].concat()
@@ -74,6 +77,9 @@ pub struct PageContent {
     command: String,
     /// `None` in a folder that only `why` has written.
     summary: Option<RunSummary>,
+    /// Only if there is no summary, which has its own.
+    #[serde(default)]
+    setup: Vec<Fact>,
     #[serde(default)]
     all_metrics: Vec<Table>,
     #[serde(default)]
@@ -125,15 +131,22 @@ impl PageContent {
 
         let charts: Vec<&Chart> = self.illustrations.charts.iter().collect();
         let evidence = html! {
-            (self.evidence(summary, &[]))
+            (self.evidence(&[]))
             div .folds {
+                (folds::by_location(self.illustrations.by_location.as_ref()))
                 (folds::all_metrics(&self.all_metrics))
                 (folds::chart_downloads(&charts))
             }
         };
+        let verdict = html! {
+            @if let Some((first, others)) = summary.lines.split_first() {
+                h1 dir="auto" { (unbroken(first)) }
+                (overview::summary_lines(others))
+            }
+        };
 
         Excerpt {
-            verdict: verdict::verdict(summary, "").into_string(),
+            verdict: verdict.into_string(),
             evidence: evidence.into_string(),
             notes: self.warnings.clone(),
         }
@@ -148,105 +161,105 @@ impl PageContent {
         shorten(name, MAX_QUESTION_CHARACTERS)
     }
 
+    /// The summary or, without a run, the first finding of `why`.
+    fn lines(&self) -> &[String] {
+        match &self.summary {
+            Some(summary) => &summary.lines,
+            None => self
+                .parts
+                .first()
+                .and_then(|it| it.lines.get(..1))
+                .unwrap_or_default(),
+        }
+    }
+
     fn main(&self) -> Markup {
-        let name = self.name();
+        let question = shorten(&self.question, MAX_QUESTION_CHARACTERS);
+        let accuracy = self.summary.as_ref().and_then(|it| it.accuracy.as_ref());
         let of_parts = self.parts.iter().filter_map(|part| part.chart.as_ref());
         let charts: Vec<&Chart> = self.illustrations.charts.iter().chain(of_parts).collect();
 
         html! {
             main {
                 header {
-                    p .brand {
-                        "Simulated by " b { "edgelag" }
-                        " · " bdi { (name) }
-                    }
-                    @if let Some(summary) = &self.summary {
-                        (verdict::verdict(summary, &self.question))
-                    } @else {
-                        (verdict::headline(&name))
-                        @for note in &self.warnings { p .warning { (with_code(note)) } }
-                    }
+                    p .brand { "Simulated by " b { "edgelag" } }
+                    h1 dir="auto" { (self.name()) }
+                    @if !question.is_empty() { p .question dir="auto" { (unbroken(&question)) } }
+                    (overview::summary_lines(self.lines()))
                 }
-                @if let Some(summary) = &self.summary { (self.evidence(summary, &self.warnings)) }
-                @for section in &self.parts { (part(section)) }
+                (self.evidence(&self.warnings))
                 div .folds {
+                    (folds::by_location(self.illustrations.by_location.as_ref()))
                     (folds::all_metrics(&self.all_metrics))
                     (folds::scenario(&self.resolved, &self.variants))
                     (folds::downloads(&self.files, &charts))
                 }
                 footer {
                     p {
-                        "Simulated with edgelag " (self.edgelag) ". "
-                        "Bands in charts are 95% confidence intervals."
+                        "Bands and whiskers are 95% confidence intervals, and ~ marks a value that "
+                        "is uncertain by more than half. "
+                        @if let Some(accuracy) = accuracy { (unbroken(accuracy)) }
                     }
-                    p { "Repeat: " code { (self.command) } }
+                    p { "Simulated with edgelag " (self.edgelag) ". Map data: Natural Earth." }
+                    p { "To reproduce: " code { (self.command) } }
                 }
             }
         }
     }
 
-    /// The charts, the table, and what was simulated, in two columns. `notes` end the last of these.
-    fn evidence(&self, summary: &RunSummary, notes: &[String]) -> Markup {
-        let Illustrations { charts, sentences } = &self.illustrations;
-        let blocks = tables::blocks(&summary.tables);
-        let has_table = !blocks.is_empty();
-        let is_narrow = has_table && blocks.iter().all(tables::is_narrow);
-
-        // A narrow table stands beside the last chart if that has no neighbour, or else beside what
-        // was simulated.
-        let has_gap = charts.len() % 2 == 1;
-        let fills_gap = is_narrow && has_gap;
-        let sentences =
-            html! { @for sentence in sentences { p .sentence { (unbroken(sentence)) } } };
+    /// Everything between the summary and the folds. `notes` are added to the setup.
+    fn evidence(&self, notes: &[String]) -> Markup {
+        let Illustrations {
+            charts,
+            impacts,
+            tiles,
+            request_paths,
+            ..
+        } = &self.illustrations;
+        let (maps, charts): (Vec<_>, Vec<_>) = charts
+            .iter()
+            .take(CHART_NAMES.len())
+            .partition(|it| matches!(it.plot, Plot::Map(_)));
+        let setup = self.summary.as_ref().map_or(&self.setup, |it| &it.setup);
+        let has_grids = charts.iter().any(|it| matches!(it.plot, Plot::Heatmap(_)));
 
         html! {
-            div .columns {
-                @for (position, chart) in charts.iter().enumerate() {
-                    @let is_last = position + 1 == charts.len();
-                    @let is_alone = is_last && has_gap && !fills_gap;
-                    figure .alone[is_alone] .paired[!is_last || !has_gap] {
-                        (captioned(chart))
-                        @if is_last && has_gap { (sentences) }
-                    }
-                }
-                @if !has_gap { div .wide { (sentences) } }
-                @if has_table {
-                    section #table .wide[!is_narrow] {
-                        (heading("Results", ""))
-                        @for block in &blocks {
+            (overview::map_and_setup(maps.first().copied(), setup, notes))
+            @if !tiles.is_empty() { (overview::tiles(tiles)) }
+            @for fault in impacts { (impact::impact(fault)) }
+            @for path in request_paths { (overview::request_path(path)) }
+            @for section in &self.parts { (part(section)) }
+            (figures::gallery(&charts))
+
+            // Grids already show each value.
+            @if let Some(summary) = self.summary.as_ref().filter(|it| !it.tables.is_empty()) {
+                details #table open[!has_grids] {
+                    summary { "Results" }
+                    div .blocks {
+                        @for block in &tables::blocks(&summary.tables) {
                             (tables::table(block, Intervals::InTooltips))
                         }
-                        p .legend { (summary.legend.join(" · ")) }
                     }
-                }
-                section .wide[!is_narrow || fills_gap] {
-                    (simulated::simulated(summary, notes))
+                    p .legend { (summary.legend.join(" · ")) }
                 }
             }
         }
     }
 }
 
-fn captioned(chart: &Chart) -> Markup {
-    html! {
-        figcaption { (heading(&chart.title, &chart.subtitle)) }
-        (PreEscaped(chart.to_element()))
-    }
-}
-
-/// The words of a part, beside its chart.
+/// The words of a part beside its chart, and its table below them.
 fn part(part: &Part) -> Markup {
     // The title of a read continues with its details, which would fill four bold lines.
     let (title, subtitle) = part.title.split_once(": ").unwrap_or((&part.title, ""));
 
     html! {
-        div .part .columns[part.chart.is_some()] {
+        div .part {
+            @if let Some(chart) = &part.chart { (figures::figure(chart)) }
             section {
                 (heading(title, subtitle))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
-                @if let Some(grid) = &part.table { (tables::plain_table(grid)) }
             }
-            @if let Some(chart) = &part.chart { figure { (captioned(chart)) } }
         }
+        @if let Some(grid) = &part.table { (tables::plain_table(grid)) }
     }
 }

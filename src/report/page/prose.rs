@@ -2,23 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::summary::unbreakable_pieces;
-
-const NO_BREAK: &str = "\u{a0}";
-
-/// A text in which no line ends within a figure, such as between a number and its unit.
-pub(super) fn unbroken(text: &str) -> String {
-    let mut result = String::new();
-    for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
-        if position > 0 {
-            // A terminal has too little room to keep a unit such as `operations/s` at its number.
-            let is_rate = result.ends_with(|c: char| c.is_ascii_digit()) && piece.contains('/');
-            result.push_str(if is_rate { NO_BREAK } else { " " });
-        }
-        result.push_str(&piece.replace(' ', NO_BREAK));
-    }
-    result
-}
+use crate::summary::unbroken;
 
 /// A text whose parts in backticks are code.
 pub(super) fn with_code(text: &str) -> Markup {

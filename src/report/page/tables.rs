@@ -1,31 +1,25 @@
-//! Tables in HTML: cases with bars, and the metrics of one case.
+//! Tables in HTML: cases as rows, and the metrics of one case.
 //!
-//! The Content Security Policy forbids `style` attributes, so lengths are attributes of `col` and
-//! `svg` elements.
+//! The Content Security Policy forbids `style` attributes, so lengths are attributes of `col`
+//! elements.
 
 use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
-use super::prose::unbroken;
-use crate::charts::Tone;
-use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
+use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow, unbroken};
 use crate::text::format::capitalised;
 use crate::text::grid::Grid;
 
 /// About as many characters of values fit the width of a phone.
 const PHONE_CHARACTERS: usize = 49;
 
-/// More columns leave no room for bars on a desk.
+/// More columns don't fit a desktop screen.
 const MAX_COLUMNS: usize = 8;
-
-/// A value of more characters leaves no room for a bar.
-const MAX_WIDTH_BESIDE_BAR: usize = 10;
 
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Intervals {
     InTooltips,
-    /// They take the place of the bars.
     BelowValues,
 }
 
@@ -42,11 +36,10 @@ pub(super) fn blocks(tables: &[Table]) -> Vec<Table> {
 
 pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
     let is_of_cases = table.has_cases_as_rows;
-    let has_bars = is_of_cases && intervals == Intervals::InTooltips;
     let has_goals = table.columns.iter().any(|column| !column.goal.is_empty());
 
     html! {
-        table .cases[is_of_cases] .figures[!is_of_cases] .bars[has_bars] .has-goals[has_goals]
+        table .cases[is_of_cases] .figures[!is_of_cases] .has-goals[has_goals]
             .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
             @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
@@ -56,8 +49,8 @@ pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
     }
 }
 
-/// Whether a table fits a phone as it is, and so half of a desk.
-pub(super) fn is_narrow(table: &Table) -> bool {
+/// Whether a table fits a phone as it is.
+fn is_narrow(table: &Table) -> bool {
     !table.has_cases_as_rows && table.columns.len() <= 3
 }
 
@@ -122,49 +115,22 @@ fn row(row: &TableRow, table: &Table, intervals: Intervals) -> Markup {
                 @if let Some(mark) = row.mark { span .mark { (mark.symbol()) } " " }
                 bdi { (unbroken(&row.name)) }
             }
-            @for (position, (value, column)) in row.cells.iter().zip(&table.columns).enumerate() {
-                (cell(value, column, longest_bar(table, position), intervals))
+            @for (value, column) in row.cells.iter().zip(&table.columns) {
+                (cell(value, column, intervals))
             }
         }
     }
 }
 
-/// The highest value of a column; `None` if it has no bars.
-fn longest_bar(table: &Table, column: usize) -> Option<f64> {
-    let has_room = table
-        .cells(column)
-        .all(|it| it.text.width() <= MAX_WIDTH_BESIDE_BAR);
-    let numbers = table.cells(column).filter_map(|it| it.number);
-    has_room.then(|| numbers.fold(0.0, f64::max))
-}
-
-fn cell(
-    cell: &TableCell,
-    column: &TableColumn,
-    longest_bar: Option<f64>,
-    intervals: Intervals,
-) -> Markup {
-    let tone = column.tone.unwrap_or_default();
+fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup {
     let class = match cell.mark {
         Some(mark) => Some(class_of_mark(mark)),
         None if column.is_text => Some("words"),
-        None if cell.number == Some(0.0) && tone == Tone::Old => Some("fresh"),
         None => None,
     };
-    let bar = cell
-        .number
-        .filter(|&it| it > 0.0 && column.tone.is_some() && intervals == Intervals::InTooltips)
-        .and_then(|number| Some(number / longest_bar?));
 
     html! {
-        td class=[class] title=[tooltip(cell)] {
-            @if let Some(length) = bar {
-                svg class={ "bar " (class_of_tone(tone)) } aria-hidden="true"
-                    width=(format!("{:.1}%", 100.0 * length.min(1.0)))
-                {
-                    rect width="100%" height="100%" rx="1.5" {}
-                }
-            }
+        td class=[class] title=[tooltip(cell, intervals)] {
             span { (unbroken(&cell.marked_text())) }
             @if intervals == Intervals::BelowValues && !cell.interval.is_empty() {
                 small { (unbroken(&cell.interval)) }
@@ -173,28 +139,19 @@ fn cell(
     }
 }
 
-fn tooltip(cell: &TableCell) -> Option<String> {
-    if cell.interval.is_empty() {
+fn tooltip(cell: &TableCell, intervals: Intervals) -> Option<String> {
+    if intervals == Intervals::BelowValues || cell.interval.is_empty() {
         return None;
     }
     Some(format!("95% CI: {}", cell.interval))
 }
 
-fn class_of_mark(mark: Mark) -> &'static str {
+pub(super) fn class_of_mark(mark: Mark) -> &'static str {
     match mark {
         Mark::Best => "best",
         Mark::Pass => "pass",
         Mark::Fail => "fail",
         Mark::Inconclusive => "inconclusive",
-    }
-}
-
-fn class_of_tone(tone: Tone) -> &'static str {
-    match tone {
-        Tone::Old => "old",
-        Tone::New => "new",
-        Tone::Failed => "failed",
-        Tone::Neutral => "neutral",
     }
 }
 
@@ -204,8 +161,13 @@ pub(super) fn plain_table(grid: &Grid) -> Markup {
     let headings = rows.next().map(Vec::as_slice).unwrap_or_default();
 
     html! {
-        table .figures {
-            thead { tr .headings { @for heading in headings { th scope="col" { (heading.text) } } } }
+        table .figures .stacked[headings.len() > 4] {
+            thead {
+                tr .headings {
+                    @if let Some(corner) = headings.first() { td { (corner.text) } }
+                    @for heading in headings.iter().skip(1) { th scope="col" { (heading.text) } }
+                }
+            }
             tbody {
                 @for row in rows {
                     tr {

@@ -12,7 +12,9 @@ use edgelag_sim::oracle::Cause;
 use super::DecidedRun;
 use super::sheet::Cell;
 use crate::text::grid::shorten;
-use crate::text::numbers::{interval_with, missing_text, range, value_text};
+use crate::text::numbers::{
+    UNCERTAIN, interval_with, is_uncertain, missing_text, range, value_text,
+};
 
 /// Longer names of namespaces, flows, locations and faults lose their middle.
 const MAX_NAME_CHARACTERS: usize = 24;
@@ -195,6 +197,17 @@ impl DecidedRun<'_> {
         }
 
         value_text(figure, value, self.extra_digits(figure, value))
+    }
+
+    /// [`DecidedRun::value_text`] for a place that has no room for the interval. It is marked if that
+    /// is very wide.
+    pub(super) fn text_without_interval(&self, figure: Figure, value: &FigureValue) -> String {
+        let mark = if is_uncertain(figure, value) {
+            UNCERTAIN
+        } else {
+            ""
+        };
+        format!("{mark}{}", self.value_text(figure, value))
     }
 
     /// The interval of a value, rounded like [`DecidedRun::value_text`]; may be empty.

@@ -31,9 +31,10 @@ use crate::text::numbers::with_separators;
 use labels::Incidents;
 use names::Names;
 pub use setup::Fact;
+pub(crate) use setup::facts_of_case;
 use sheet::{Axis, Sheet};
 pub use table::{Mark, Table, TableCell, TableColumn, TableRow};
-pub(crate) use text::unbreakable_pieces;
+pub(crate) use text::unbroken;
 
 /// The summary has at most this many lines, apart from a notice that trials are missing.
 const MAX_LINES: usize = 3;

@@ -34,6 +34,8 @@ struct CaseName {
 
 /// The cases of a run in which two numbers vary.
 pub(super) struct CaseGrid {
+    /// The names of the two settings, such as `R` and `W`.
+    pub(super) settings: [String; 2],
     /// The values of the first setting, such as `R=1`.
     pub(super) rows: Vec<String>,
     pub(super) columns: Vec<String>,
@@ -157,9 +159,7 @@ impl Names {
 
     /// The words around the values of the one number that varies, such as `TTL` or `reads/s`.
     pub(super) fn varied_setting(&self) -> Option<String> {
-        let setting = self.cases.first()?.only_number()?;
-        let before = setting.before.trim_end_matches(['=', ' ']);
-        Some(format!("{before}{}", setting.after).trim().to_owned())
+        Some(self.cases.first()?.only_number()?.name())
     }
 
     /// The first and the last value of the one number that varies, such as `TTL 1 s → 5 min`.
@@ -212,7 +212,9 @@ impl Names {
         for (case, (row, column)) in cells.into_iter().enumerate() {
             cases[row][column] = Some(case);
         }
+        let settings = &self.cases.first()?.settings;
         Some(CaseGrid {
+            settings: [settings[0].name(), settings[1].name()],
             rows: rows.into_iter().collect(),
             columns: columns.into_iter().collect(),
             cases,
@@ -294,6 +296,12 @@ impl CaseName {
 }
 
 impl SettingName {
+    /// The words around the value.
+    fn name(&self) -> String {
+        let before = self.before.trim_end_matches(['=', ' ']);
+        format!("{before}{}", self.after).trim().to_owned()
+    }
+
     fn text(&self) -> String {
         format!("{}{}{}", self.before, self.value, self.after)
     }
@@ -388,6 +396,7 @@ fn words_before_value(name: &str) -> String {
     let mut words = name.split(['.', '_']).map(|word| match word {
         "ttl" => "TTL",
         "bytes" => "cache",
+        "poisson" => "request rate",
         "pull" => "pull interval",
         other => other,
     });

@@ -45,7 +45,7 @@ pub struct Fact {
 
 impl Fact {
     /// Stands between the phrases of a text.
-    pub(super) const SEPARATOR: &str = " · ";
+    pub(crate) const SEPARATOR: &str = " · ";
 
     /// A line that begins with `label`.
     pub fn new(label: &str, text: String) -> Fact {
@@ -65,7 +65,10 @@ pub(super) fn facts(run: &DecidedRun) -> Vec<Fact> {
     let joined = |phrases: Vec<String>| vec![phrases.join(Fact::SEPARATOR)];
     let lines = [
         ("System", systems(run)),
-        ("Traffic", joined(traffic(candidates))),
+        (
+            "Traffic",
+            joined(common_to(candidates, |it| traffic(it.case()))),
+        ),
         ("Flow", at_most_few(flows(candidates))),
         ("Fault", in_all_cases(candidates, faults)),
         ("Peak", in_all_cases(candidates, |it| peaks(it.case()))),
@@ -81,11 +84,17 @@ pub(super) fn facts(run: &DecidedRun) -> Vec<Fact> {
     facts
 }
 
-/// The faults and peaks of these cases with their times; `None` if they differ between the cases.
-pub(super) fn incidents_in_words(candidates: &[&Candidate]) -> Option<String> {
-    let both = |it: &&Candidate| [faults(it), peaks(it.case())].concat();
-    let all = candidates.iter().map(both).all_equal_value().ok()?;
-    Some(at_most_few(all).join("; "))
+/// The system and the traffic of a case without results.
+pub(crate) fn facts_of_case(case: &Case) -> Vec<Fact> {
+    let systems = case.namespace_indices().map(|index| {
+        let name = escape(&case.namespaces[index].name);
+        format!("{name}: {}", store(case, index).join(Fact::SEPARATOR))
+    });
+
+    let systems = at_most_few(systems.collect()).into_iter();
+    let mut facts = systems.map(|it| Fact::new("System", it)).collect_vec();
+    facts.push(Fact::new("Traffic", traffic(case).join(Fact::SEPARATOR)));
+    facts
 }
 
 /// The intervals cover only chance, so the reader has to learn the error of the network model.
@@ -173,8 +182,22 @@ fn systems(run: &DecidedRun) -> Vec<String> {
 
 const STORED_IN: &str = "stored in";
 
-fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
-    let namespace = &case.namespaces[index];
+/// The policy with the location of its leader, such as `primary in Singapore`.
+pub(super) fn policy_in_words(case: &Case, namespace: &Namespace) -> String {
+    let policy = policy(namespace);
+    let Some(leader) = namespace.policy.initial_leader() else {
+        return policy;
+    };
+
+    let location = city(&case.locations[namespace.placement.at[leader]]);
+    match namespace.policy.kind() {
+        PolicyKind::Consensus(_) => format!("{policy}, initial leader in {location}"),
+        _ if namespace.policy.promotes() => format!("{policy} in {location}, with failover"),
+        _ => format!("{policy} in {location}"),
+    }
+}
+
+fn policy(namespace: &Namespace) -> String {
     let mut policy = policy_name(namespace).to_owned();
     if let PolicyKind::Quorum(quorum) = namespace.policy.kind()
         && namespace.placement.count() > 1
@@ -182,7 +205,11 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
         let sizes = quorum.sizes_in_scope();
         policy += &format!(" (R={}, W={})", sizes.r, sizes.w);
     }
+    policy
+}
 
+fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
+    let namespace = &case.namespaces[index];
     let placement = &namespace.placement;
     let nodes = placement
         .replicas()
@@ -196,7 +223,10 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
         _ => format!("{name} ({count} nodes)"),
     });
     let names = names.sorted().collect_vec();
-    let mut phrases = vec![policy, format!("{STORED_IN} {}", list_or_count(&names))];
+    let mut phrases = vec![
+        policy(namespace),
+        format!("{STORED_IN} {}", list_or_count(&names)),
+    ];
 
     for tier in Tier::ALL {
         phrases.extend(namespace.tier(tier).map(|rules| cache(tier, rules)));
@@ -207,6 +237,14 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
 
 /// Such as `edge cache (TTL 10 s, purges)`.
 fn cache(tier: Tier, spec: &TierSpec) -> String {
+    let rules = cache_rules(spec);
+    match spec.sub_caches {
+        ..=1 => format!("{} cache ({rules})", tier.name()),
+        count => format!("{count} {} caches per location ({rules})", tier.name()),
+    }
+}
+
+pub(super) fn cache_rules(spec: &TierSpec) -> String {
     let time = |span: Span| exact_time(span.as_secs_f64());
 
     let mut rules = Vec::new();
@@ -235,12 +273,7 @@ fn cache(tier: Tier, spec: &TierSpec) -> String {
             "purges".to_owned()
         }
     }));
-
-    let rules = rules.join(", ");
-    match spec.sub_caches {
-        ..=1 => format!("{} cache ({rules})", tier.name()),
-        count => format!("{count} {} caches per location ({rules})", tier.name()),
-    }
+    rules.join(", ")
 }
 
 /// A phrase for each kind of pool that has a limited number of servers.
@@ -264,36 +297,33 @@ fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
     counts.into_iter().filter_map(phrase).collect()
 }
 
-fn traffic(candidates: &[Candidate]) -> Vec<String> {
-    common_to(candidates, |candidate| {
-        let case = candidate.case();
-        let mut phrases = Vec::new();
+fn traffic(case: &Case) -> Vec<String> {
+    let mut phrases = Vec::new();
 
-        // The rates of a closed loop are a result.
-        if case.closed_loop_clients().next().is_some() {
-            phrases.push("closed-loop clients".to_owned());
-        } else {
-            phrases.push(rate(regular_rate(case, Stream::reads_per_second), "read"));
-            phrases.extend(writes(case));
-        }
+    // The rates of a closed loop are a result.
+    if case.closed_loop_clients().next().is_some() {
+        phrases.push("closed-loop clients".to_owned());
+    } else {
+        phrases.push(rate(regular_rate(case, Stream::reads_per_second), "read"));
+        phrases.extend(writes(case));
+    }
 
-        let users = arriving_clients(case).flat_map(|it| it.at.iter().copied());
-        phrases.push(format!(
-            "from {}",
-            list_or_count(&locations(case, users.unique()))
-        ));
-        phrases.push(keys(case));
+    let users = arriving_clients(case).flat_map(|it| it.at.iter().copied());
+    phrases.push(format!(
+        "from {}",
+        list_or_count(&locations(case, users.unique()))
+    ));
+    phrases.push(keys(case));
 
-        let mut streams = arriving_clients(case).flat_map(|it| &it.streams);
-        if streams.any(|stream| stream.process.follows_day()) {
-            phrases.push("follows the time of day".to_owned());
-        }
-        // The intervals then do not cover the variation of the traffic.
-        if arriving_clients(case).all(|it| it.trace.is_some()) {
-            phrases.push("the same trace in each trial".to_owned());
-        }
-        phrases
-    })
+    let mut streams = arriving_clients(case).flat_map(|it| &it.streams);
+    if streams.any(|stream| stream.process.follows_day()) {
+        phrases.push("follows the time of day".to_owned());
+    }
+    // The intervals then do not cover the variation of the traffic.
+    if arriving_clients(case).all(|it| it.trace.is_some()) {
+        phrases.push("the same trace in each trial".to_owned());
+    }
+    phrases
 }
 
 fn writes(case: &Case) -> Vec<String> {
@@ -322,7 +352,7 @@ fn writes(case: &Case) -> Vec<String> {
 }
 
 /// In the shortest unit of time in which something happens at least about once.
-fn rate(per_second: f64, noun: &str) -> String {
+pub(super) fn rate(per_second: f64, noun: &str) -> String {
     const UNITS: [(&str, f64); 4] = [("s", 1.0), ("min", 60.0), ("h", 3_600.0), ("day", 86_400.0)];
 
     if per_second == 0.0 {
@@ -509,6 +539,11 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
     total
 }
 
+/// Such as `Singapore and Tokyo partitioned`.
+pub(super) fn fault_in_words(case: &Case, fault: &Incident, kind: FaultKind) -> String {
+    fault_words(kind, &list_or_count(&fault_locations(case, fault)))
+}
+
 fn fault_words(kind: FaultKind, locations: &str) -> String {
     match kind {
         FaultKind::ReplicaDown => format!("replica in {locations} down"),
@@ -574,8 +609,8 @@ fn period_in_words(case: &Case, Range { start, end }: &Range<Time>) -> String {
 fn locations(case: &Case, all: impl Iterator<Item = LocationIx>) -> Vec<String> {
     let all = topology::without_covered_nodes(&case.locations, &all.collect_vec());
     all.iter()
-        .map(|&at| city(&case.locations[at]))
         .unique()
+        .map(|&at| city(&case.locations[at]))
         .collect()
 }
 

@@ -39,6 +39,18 @@ const TRADE_OFFS: [Figure; 7] = [
     Figure::Cost,
 ];
 
+/// What the report of a single case leads with, after its thresholds and harms.
+const HEADLINE: [Figure; 8] = [
+    Figure::FlowFailures,
+    Figure::StaleRate,
+    Figure::MAX_STALENESS,
+    Figure::READ_P50,
+    Figure::READ_P99,
+    Figure::Cost,
+    Figure::WRITE_P99,
+    Figure::OriginRequests,
+];
+
 /// Metrics by subjects.
 pub(super) struct Sheet<'a> {
     pub(super) axis: Axis,
@@ -122,6 +134,33 @@ impl<'a> Sheet<'a> {
         if axis == Axis::Cases && extent != Extent::Everything {
             sheet.drop_equal_defaults();
         }
+        sheet
+    }
+
+    /// The metrics of the only case that matter most, in this order, each with its worse side.
+    pub(super) fn headline(run: &DecidedRun<'a>) -> Sheet<'a> {
+        let usual = Sheet::new(run, Extent::Usual);
+        let notable = usual
+            .series
+            .into_iter()
+            .filter(|it| it.role != Role::Default || it.has_harm());
+        let mut metrics = notable.map(|it| (it.selection, it.role)).collect_vec();
+
+        // An error rate of a third can be a total outage for a third of the time.
+        let has_errors = metrics
+            .iter()
+            .any(|(it, _)| matches!(it.figure, Figure::ReadErrorRate | Figure::WriteErrorRate));
+        let outage = (has_errors && run.incidents.are_timed()).then_some(Figure::LongestOutage);
+
+        for figure in outage.into_iter().chain(HEADLINE) {
+            if metrics.iter().all(|(it, _)| it.figure != figure) {
+                let sides = by_side(&run.cases(), figure.into());
+                metrics.extend(sides.into_iter().map(|it| (it, Role::Default)));
+            }
+        }
+
+        let mut sheet = Sheet::fill(run, Axis::Single, usual.subjects, metrics);
+        sheet.merge_sides();
         sheet
     }
 

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::Status;
 
-use crate::charts::Tone;
 use crate::text::grid::{Cell, Grid};
 
 /// A table whose texts are ready to be shown.
@@ -38,9 +37,6 @@ pub struct TableColumn {
     /// Whether it has words, and not values.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_text: bool,
-    /// The color of its bars; `None` if it has none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) tone: Option<Tone>,
 }
 
 /// A case or a metric with its values.
@@ -66,9 +62,6 @@ pub struct TableCell {
     /// Its 95% confidence interval, such as `24–26%`; empty if that is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
-    /// The value as a number, for a bar; `None` if it is missing or infinite.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) number: Option<f64>,
 }
 
 /// A verdict beside a name or a value.

@@ -3,16 +3,15 @@
 use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_experiment::{FigureValue, Missing, Solution, Status};
+use edgelag_experiment::{Missing, Solution, Status};
 use edgelag_model::case::{Figure, MetricName, Period, Selection, Stat};
 
 use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
 use super::{DecidedRun, Extent};
-use crate::charts::Tone;
 use crate::text::format::capitalised;
-use crate::text::numbers::{UNCERTAIN, is_uncertain, limit};
+use crate::text::numbers::{UNCERTAIN, limit};
 
 /// Of more cases, a table lists only the best [`ROWS_IF_CUT`].
 const MAX_ROWS: usize = 30;
@@ -372,7 +371,6 @@ impl<'a> Layout<'a> {
                 .unwrap_or_default()
                 .replace(" the ", " "),
             goal: self.requirement(series),
-            tone: Some(Tone::of(series.figure())),
             ..TableColumn::titled(
                 self.heading(series.figure(), &self.run.label(&series.selection, None)),
             )
@@ -404,8 +402,8 @@ impl<'a> Layout<'a> {
             shown.interval = self.run.interval_text(figure, value);
             if cell.status == Some(Status::Inconclusive) && !shown.interval.is_empty() {
                 shown.text += &format!(" ({})", shown.interval);
-            } else if cell.status.is_none() && is_uncertain(figure, value) {
-                shown.text.insert_str(0, UNCERTAIN);
+            } else if cell.status.is_none() {
+                shown.text = self.run.text_without_interval(figure, value);
             }
         }
         shown
@@ -428,11 +426,6 @@ impl<'a> Layout<'a> {
             Some(Status::Inconclusive) if !fails => Some(Mark::Inconclusive),
             _ => None,
         };
-        shown.number = cell
-            .value
-            .iter()
-            .map(FigureValue::value)
-            .find(|it| it.is_finite());
         shown
     }
 

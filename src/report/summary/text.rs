@@ -68,8 +68,24 @@ pub(super) fn fill(pieces: &[String], separator: &str, start: &str, indent: &str
     lines
 }
 
+const NO_BREAK: &str = "\u{a0}";
+
+/// A text in which no line ends within a figure, such as between a number and its unit.
+pub(crate) fn unbroken(text: &str) -> String {
+    let mut result = String::new();
+    for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
+        if position > 0 {
+            // A terminal has too little room to keep a unit such as `operations/s` at its number.
+            let is_rate = result.ends_with(|c: char| c.is_ascii_digit()) && piece.contains('/');
+            result.push_str(if is_rate { NO_BREAK } else { " " });
+        }
+        result.push_str(&piece.replace(' ', NO_BREAK));
+    }
+    result
+}
+
 /// The words of a text; those of a figure such as `read p99 150 ms` are one piece.
-pub(crate) fn unbreakable_pieces(text: &str) -> Vec<String> {
+pub(super) fn unbreakable_pieces(text: &str) -> Vec<String> {
     let mut pieces: Vec<String> = Vec::new();
     let mut previous = "";
     for word in text.split(' ') {

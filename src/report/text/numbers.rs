@@ -66,7 +66,14 @@ pub(crate) fn missing_text(missing: Missing) -> &'static str {
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
 pub(crate) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
-    !value.is_at_least && !figure.is_maximum() && has_wide_interval(figure, &value.estimate)
+    // A percentile between two modes can sit at one end of its interval.
+    let (low, _) = value.range();
+    let may_be_far_lower = figure.unit() == Unit::Seconds
+        && value.value() > figure.floor()
+        && low < value.value() / 2.0;
+    !value.is_at_least
+        && !figure.is_maximum()
+        && (may_be_far_lower || has_wide_interval(figure, &value.estimate))
 }
 
 /// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.

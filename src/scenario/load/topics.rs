@@ -82,7 +82,7 @@ impl Topic {
         match self {
             Topic::LocalTtl => "local TTL",
             Topic::EdgeTtl => "TTL",
-            Topic::UpperTtl => "second-tier TTL",
+            Topic::UpperTtl => "upper cache TTL",
             Topic::NegativeTtl => "TTL of \"not found\"",
             Topic::RefreshInterval => "refresh interval",
             Topic::StaleWhileRevalidate => "stale-while-revalidate",

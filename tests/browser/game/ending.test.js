@@ -5,12 +5,11 @@ import { test } from "node:test";
 
 import { assertNear } from "../support/assert.js";
 import { DARK_PHONE, DESKTOP } from "../support/browser.js";
-import { csvRows, fetchLessons, repositoryFile } from "../support/edgelag.js";
+import { fetchLessons, repositoryFile } from "../support/edgelag.js";
 import { Game, SLIDER_TTLS } from "./game.js";
 
-const PUBLISHED_READS = csvRows(
-  repositoryFile("results/published/policies-side-by-side/summary.csv"),
-).filter(({ location, op }) => location === "*" && op === "read");
+// A Rust test compares this file with the engine.
+const { systems } = JSON.parse(repositoryFile("src/teach/pages/catch/stored.json"));
 
 const CACHE_LESSONS = [
   "05-what-a-ttl-costs",
@@ -20,14 +19,9 @@ const CACHE_LESSONS = [
 ];
 
 /** A preset's mean read latency and stale rate, at the precision that the game stores. */
-function publishedPoint(preset) {
-  const rows = PUBLISHED_READS.filter((row) => row.case === preset);
-  const latency = rows.find(({ metric, stat }) => metric === "latency" && stat === "mean");
-  const stale = rows.find(({ metric }) => metric === "stale_rate");
-  return {
-    ms: Math.round(latency.value * 10_000) / 10,
-    stale: Math.round(stale.value * 10_000) / 10_000,
-  };
+function storedPoint(preset) {
+  const { ms, stale } = systems[preset];
+  return { ms, stale };
 }
 
 /** In the page: reads each point off the axis labels, as a person would. */
@@ -76,7 +70,7 @@ for (const { screen, systems } of [
     delete points.yours;
     assert.equal(Object.keys(points).length, systems);
     for (const [preset, point] of Object.entries(points)) {
-      const published = publishedPoint(preset);
+      const published = storedPoint(preset);
       assertSamePoint(point, published);
       await game.activate(preset);
       await game.assertSays(describePoint(published));

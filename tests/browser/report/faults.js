@@ -10,9 +10,9 @@ export function findFaults(screenWidth) {
   const box = (node) => node.getBoundingClientRect();
 
   function checkStart() {
-    const first = document.querySelector(".chart, table");
-    if (screenWidth > 1000 && first && box(first).top > 900)
-      faults.add(`the first chart or table begins at ${box(first).top} px`);
+    const map = document.querySelector(".overview figure");
+    if (screenWidth > 1000 && box(map).bottom > 900)
+      faults.add(`the map ends at ${box(map).bottom} px, below the first screen`);
     if (document.querySelector("script, img, iframe, object, embed"))
       faults.add("a name became markup");
   }
@@ -34,7 +34,7 @@ export function findFaults(screenWidth) {
       const size = parseFloat(getComputedStyle(parent).fontSize) * scale;
       if (size < 11.995) faults.add(`"${words(node)}" has ${size.toFixed(1)} px`);
 
-      const frame = parent.closest("td, th") ?? document.body;
+      const frame = parent.closest("td, th, li") ?? document.body;
       if (left < box(frame).left - 1 || right > box(frame).right + 1)
         faults.add(`"${words(node)}" has no room`);
     }
@@ -79,12 +79,10 @@ export function findFaults(screenWidth) {
       const headings = all(".headings th", table).map(words);
       for (const row of all("tbody tr", table)) {
         for (const [column, cell] of all("td", row).entries()) {
-          if (cell.matches(".interval")) continue;
           const name = words(row.querySelector("bdi"));
           const place = `${corner} ${name} / ${headings[column]}`.toLowerCase();
           values.push({
             place,
-            isOfCity: Boolean(row.querySelector(".indented")),
             text: words(cell.querySelector("span")),
           });
         }
@@ -112,26 +110,29 @@ export function findFaults(screenWidth) {
     const bare = (text) => text.match(/<?\d[\d,.]*(%| [a-z]+)?/)?.[0] ?? text;
 
     const seen = new Map();
-    for (const { place, text } of values.filter((value) => !value.isOfCity)) {
+    for (const { place, text } of values) {
       if (seen.has(place) && seen.get(place) !== bare(text))
         faults.add(`${place} is ${seen.get(place)} and ${text}`);
       seen.set(place, bare(text));
     }
 
-    const constants = all(".legend p").map(words).join(" ");
-    const prose = all(
-      "h1, .lead, .warning, .tile .value, figcaption h2, .chart text, .settings small",
-    ).map(words);
+    const tiles = all(".tiles li").map((it) => [...it.children].map(words).join(" ").toLowerCase());
+    const prose = [...all(".lead, .request-path:only-of-type .stop:nth-child(3) small").map(words), ...tiles];
+
+    // Without all metrics, or with a fault, the tables may lack the values of a distribution.
+    if (document.querySelector("#all-figures") && !document.querySelector(".periods"))
+      prose.push(...all(".chart text").map(words));
+
     for (const [figure, phrases] of Object.entries(PHRASES)) {
       const known = values
-        .filter(({ place, isOfCity }) => isOfCity || place.includes(figure))
+        .filter(({ place }) => place.includes(figure))
         .map(({ text }) => bare(text));
       for (const text of prose) {
         for (const [, value] of phrases.flatMap((phrase) => [
           ...text.matchAll(new RegExp(phrase, "g")),
         ])) {
-          const isKnown = known.includes(value) || constants.includes(`${figure} ${value}`);
-          if (!isKnown) faults.add(`no table has ${figure} ${value}, as in "${text}"`);
+          if (!known.includes(value))
+            faults.add(`no table has ${figure} ${value}, as in "${text}"`);
         }
       }
     }

@@ -24,6 +24,20 @@ export const ODD_SCENARIOS = [
   { name: "no-operations", text: SMALL.replace("20/s", "0.000001/s") },
   { name: "one-city", text: SMALL.replace(EDGES, 'edges = ["FRA"]') },
   { name: "300-cities", text: manyCities() },
+  { name: "60-replicas", text: manyReplicas() },
+  { name: "one-region", text: system("{ FRA = 5 }", "'FRA'", "consensus") + partition("FRA.1") },
+  {
+    name: "europe",
+    text: system("['FRA', 'AMS', 'DUB']", "'Europe'", "primary-backup") + partition("DUB"),
+  },
+  {
+    name: "no-coordinates",
+    text: lines(
+      'network.rtt.constant = "30ms"',
+      "locations.own = { east = {}, west = {}, north = {}, office = {} }",
+      system("['east', 'west', 'north']", "['east', 'west', 'office']", "multi-primary"),
+    ),
+  },
   { name: "hostile-names", text: hostileNames() },
   { name: "hostile-variants", text: hostileVariants() },
   { name: "endless-outage", text: SMALL.replace(CACHE, OUTAGE) },
@@ -58,6 +72,18 @@ function lines(...texts) {
   return `${texts.join("\n")}\n`;
 }
 
+function system(replicas, clients, policy) {
+  return lines(
+    'duration = "40s"',
+    `namespace.kv = { keys = 20, replicas = ${replicas}, replication = "${policy}", timeout = "1s" }`,
+    `client.users = { at = ${clients}, reads = "100/s", writes = "10/s" }`,
+  );
+}
+
+function partition(location) {
+  return lines(`fault.cut = { what.partition.at = "${location}", start = "15s", for = "15s" }`);
+}
+
 function withEdges(locations) {
   const names = locations.map(({ name }) => name);
   let text = SMALL.replace(EDGES, `edges = ${JSON.stringify(names)}`);
@@ -80,6 +106,11 @@ function manyCities() {
     longitude: index - 150,
   }));
   return withEdges(cities).replace("20/s", "2/s");
+}
+
+function manyReplicas() {
+  const replicas = Array.from({ length: 60 }, (_, index) => `city number ${5 * index}`);
+  return manyCities().replace(/^replicas = .*/m, `replicas = ${JSON.stringify(replicas)}`);
 }
 
 function hostileNames() {

@@ -22,13 +22,12 @@ const SHORTER = {
   "global-kv": "--set warmup=10s --set duration=30s",
   "large-service": "--set duration=2h",
   pbs: "--set duration=20min",
-  "policies-side-by-side": "--set warmup=30s --set duration=2min",
 };
 
 /** With only two trials, thresholds may fail or be inconclusive. */
 async function run(folder, scenario, options = "") {
-  const command = `run -q -o out --trials 2 ${options}`;
-  await folder.run(command, { args: [scenario], exitCodes: [0, 1, 3] });
+  const command = `run -o out --trials 2 ${options}`;
+  return folder.run(command, { args: [scenario], exitCodes: [0, 1, 3] });
 }
 
 async function saveScreenshots(page, name) {
@@ -57,12 +56,25 @@ async function reportFaults(t, folder, name) {
   return faults;
 }
 
+/** Without JavaScript, the page has the summary lines and the table values of the terminal. */
+async function assertSameAsTerminal(t, folder, printed) {
+  const tab = await Tab.blank(t, DESKTOP, { javaScriptEnabled: false });
+  await tab.page.goto(folder.url(REPORT));
+
+  const withoutSpaces = (text) => text.replace(/\s/g, "");
+  const texts = await tab.page.locator(".lead, #table tbody td > span").allTextContents();
+  assert.ok(texts.length > 0);
+  for (const text of texts) assertIncludes(withoutSpaces(printed), withoutSpaces(text));
+}
+
 const published = readdirSync(repositoryPath("scenarios")).filter((file) => file.endsWith(".toml"));
 for (const file of published) {
   const name = basename(file, ".toml");
   test(`the report for ${name} is readable`, async (t) => {
     const folder = new Folder();
-    await run(folder, repositoryPath(`scenarios/${file}`), SHORTER[name]);
+    const printed = await run(folder, repositoryPath(`scenarios/${file}`), SHORTER[name]);
+    await assertSameAsTerminal(t, folder, printed);
+    assert.ok(Buffer.byteLength(folder.read(REPORT)) < 500_000, "the page is too large");
     assert.deepEqual(await reportFaults(t, folder, name), []);
   });
 }
@@ -71,7 +83,7 @@ for (const { name, text, options } of ODD_SCENARIOS) {
   test(`the report for the odd scenario ${name} is readable`, async (t) => {
     const file = `${name}.toml`;
     const folder = new Folder({ [file]: text });
-    await run(folder, file, options);
+    await assertSameAsTerminal(t, folder, await run(folder, file, options));
     assert.deepEqual(await reportFaults(t, folder, name), []);
   });
 }
@@ -88,6 +100,13 @@ test("the faults in a broken report are found", async (t) => {
   folder.write(REPORT, folder.read(REPORT).replace("</header>", `${damage}</header>`));
 
   const found = await reportFaults(t, folder, "broken");
-  const expected = ["begins at", "sideways", 'small" has 4.', "leaves", "overlap", "no table has"];
+  const expected = [
+    "first screen",
+    "sideways",
+    'small" has 4.',
+    "leaves",
+    "overlap",
+    "no table has",
+  ];
   for (const fault of expected) assertIncludes(found.join("\n"), fault);
 });

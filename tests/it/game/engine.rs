@@ -1,7 +1,6 @@
 //! What the engine says about the world of the maps, and about the stores of the last chart.
 
 use std::collections::BTreeMap;
-use std::fs;
 
 use serde::Serialize;
 
@@ -16,7 +15,7 @@ const CITIES: &str = "tests/browser/game/cities.toml";
 const CHANGE_MS: i64 = 130_000;
 
 /// The scenario whose users, network and systems the last chart shows.
-pub(super) const COMPARISON: &str = "scenarios/policies-side-by-side.toml";
+pub(super) const COMPARISON: &str = "tests/it/game/stores.toml";
 
 type Row = BTreeMap<String, String>;
 
@@ -87,9 +86,10 @@ fn ten_thousandths(row: &Row) -> f64 {
     (value * 10_000.0).round()
 }
 
-/// By preset, the published results of [`COMPARISON`].
-pub(super) fn published_costs() -> BTreeMap<String, Cost> {
-    let summary = root().join("results/published/policies-side-by-side/summary.csv");
-    let summary = fs::read_to_string(summary).unwrap();
-    costs(&summary).into_iter().collect()
+/// The results of [`COMPARISON`] by preset.
+pub(super) fn costs_of_presets() -> BTreeMap<String, Cost> {
+    let folder = Folder::empty();
+    let command = folder.edgelag("run -o out -q").arg(root().join(COMPARISON));
+    command.run().exits(0);
+    costs(&folder.text("out/summary.csv")).into_iter().collect()
 }

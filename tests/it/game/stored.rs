@@ -30,7 +30,7 @@ struct Store {
     cost: Cost,
 }
 
-/// Expected: the engine, and for real systems their presets and the published results.
+/// Expected: the engine, and for real systems their presets.
 #[test]
 #[ignore = "slow"]
 fn the_page_contains_what_the_engine_gives() {
@@ -48,7 +48,7 @@ fn real_systems(comparison: &str) -> BTreeMap<String, Store> {
     let no_files = |_: &str| Ok("".into());
     let scenario = edgelag_scenario::load(COMPARISON, comparison.as_bytes(), &[], &no_files);
     let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));
-    let costs = engine::published_costs();
+    let costs = engine::costs_of_presets();
 
     let mut systems = BTreeMap::new();
     for case in &scenario.cases {

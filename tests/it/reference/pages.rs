@@ -64,18 +64,18 @@ pub(super) fn exit_codes() -> String {
 const CHARTS: &str = "
 ## Charts
 
-A run has at most four of these. A chart whose values would not differ is a sentence on the page.
+Every run has a map. The other charts depend on its question.
 
 | File | Shows | Data |
 |---|---|---|
-| `visibility.svg` | How long the old value lasts after a write | `visibility.csv`, source `locations` |
-| `story.svg` | How one typical read became stale | `run.json` |
-| `latency.svg` | How long reads and writes take | `latency.csv` |
-| `causes.svg` | Why reads are stale | `causes.csv` |
-| `stale-by-city.svg`, `by-city.svg` | Stale reads, or another figure, in each city | `summary.csv` |
-| `timeline.svg`, `load.svg` | Failures and load during a fault or a peak | `timeline.csv` |
-| `setting-1.svg`, `setting-2.svg` | A figure over the values of a sweep | `summary.csv` |
-| `trade-off.svg`, `trade-off-median.svg` | Two figures of many systems or cases; the same with read p50 for read p99 | `summary.csv` |
+| `map.svg` | Clients, caches, replicas, links and faults; a diagram within one region or without coordinates | `summary.csv` |
+| `comparison-1.svg` to `comparison-3.svg` | One metric across the cases: a curve for one setting, a grid for two, or else bars | `summary.csv` |
+| `trade-off.svg` | Systems or variants by two metrics | `summary.csv` |
+| `staleness.svg` | The share of locations that can still return the old value, by time since a write | `visibility.csv`, source `locations` |
+| `latency.svg` | Latency by percentile, up to p99.9 | `latency.csv` |
+| `causes.svg` | The causes of stale reads, unless one dominates | `causes.csv` |
+| `timeline.svg`, `load.svg` | Errors, stale reads and load around a fault or a peak | `timeline.csv` |
+| `story.svg` | One typical stale read or failed flow | `run.json` |
 ";
 
 /// The tables of a results folder with their columns.

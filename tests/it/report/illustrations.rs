@@ -44,11 +44,16 @@ fn items(list: &Value) -> &[Value] {
     list.as_array().expect("it is a list")
 }
 
-fn names(illustrations: &Value) -> Vec<&str> {
-    let charts = items(&illustrations["charts"]).iter();
-    charts
-        .map(|chart| chart["name"].as_str().unwrap())
+/// One field of each item.
+fn texts<'a>(list: &'a Value, field: &str) -> Vec<&'a str> {
+    items(list)
+        .iter()
+        .map(|it| it[field].as_str().unwrap())
         .collect()
+}
+
+fn names(illustrations: &Value) -> Vec<&str> {
+    texts(&illustrations["charts"], "name")
 }
 
 /// The data of the chart with this name.
@@ -58,46 +63,42 @@ fn plot<'a>(illustrations: &'a Value, name: &str) -> &'a Value {
     chart["plot"].as_object().unwrap().values().next().unwrap()
 }
 
-/// The share of the reads up to a time t is 1 − exp(−t / 10 ms). Four standard errors of 80,000 reads
-/// are at most 0.7 points, and the buckets of the histogram move an end by less than 1 % of it.
+/// The points of the lines of a chart with one panel.
+fn lines(illustrations: &Value, name: &str) -> Vec<Vec<(f64, f64)>> {
+    let point = |it: &Value| (it["x"].as_f64().unwrap(), it["y"].as_f64().unwrap());
+    let all = items(&plot(illustrations, name)["facets"][0]["lines"]).iter();
+    all.map(|line| items(&line["samples"]).iter().map(point).collect())
+        .collect()
+}
+
+/// The quantile q of the reads is −10 ms × ln(1 − q). With 80,000 reads, four standard errors are
+/// at most 6.5% of it, and the buckets of the histogram add less than 1%.
 #[test]
-fn the_classes_of_latency_have_the_shares_of_its_distribution() {
+fn the_latency_chart_has_the_quantiles_of_the_distribution() {
     let all = illustrations(&run(EXPONENTIAL, ""));
-    let [reads, writes] = items(&plot(&all, "latency")["histograms"]) else {
+    let [reads, writes] = &lines(&all, "latency")[..] else {
         panic!("{all:#}");
     };
 
-    let mut so_far = 0.0;
-    for class in items(&reads["classes"]) {
-        so_far += class["share"]["number"].as_f64().unwrap();
-        let end = class["up_to"].as_str().map_or(f64::INFINITY, |text| {
-            text.strip_suffix(" ms").unwrap().parse().unwrap()
-        });
-        let expected = 1.0 - (-end / 10.0).exp();
-        assert!((so_far - expected).abs() < 0.011, "{so_far} up to {end} ms");
-    }
-
-    assert!((so_far - 1.0).abs() < 0.001, "{so_far}");
     assert!(
-        (5..=7).contains(&items(&reads["classes"]).len()),
-        "{reads:#}"
+        reads.len() > 70 && reads.last().unwrap().0 == 0.999,
+        "{reads:?}"
+    );
+    for (quantile, seconds) in reads {
+        let expected = -0.01 * (1.0 - quantile).ln();
+        assert!(
+            (seconds / expected - 1.0).abs() < 0.075,
+            "{seconds} at {quantile}"
+        );
+    }
+    assert!(
+        writes
+            .iter()
+            .all(|(_, seconds)| (seconds - 0.03).abs() < 3e-4)
     );
 
-    let mut classes = items(&writes["classes"]).iter();
-    let all_writes = classes.find(|class| class["share"]["text"] == "100%");
-    assert_eq!(all_writes.unwrap()["up_to"], "50 ms");
-}
-
-/// One copy is never stale, so a curve would only be a line at 100 %.
-#[test]
-fn a_chart_whose_values_do_not_differ_is_a_sentence() {
-    let all = illustrations(&run(EXPONENTIAL, "--duration 30s"));
-
-    assert_eq!(names(&all), ["latency"]);
-    assert_eq!(
-        items(&all["sentences"]),
-        ["In these trials, no old value was seen after a commit."]
-    );
+    // One copy is never stale.
+    assert_eq!(names(&all), ["map", "latency"]);
 }
 
 /// A write meets an entry of any age, so after t, the share t / TTL of the caches has expired. An entry
@@ -107,15 +108,14 @@ fn old_values_fade_in_a_straight_line_on_a_linear_axis() {
     let folder = run(include_str!("illustrations/straight-line.toml"), "");
     let all = illustrations(&folder);
 
-    let curve = items(&plot(&all, "visibility")["curve"]);
+    let curve = &lines(&all, "staleness")[0];
     assert!(curve.len() > 10, "{curve:?}");
-    for sample in curve {
-        let expected = ((sample["x"].as_f64().unwrap() + 0.2) / 10.2).min(1.0);
-        let share = sample["y"].as_f64().unwrap();
-        assert!((share - expected).abs() < 0.05, "{sample}");
+    for (seconds, share) in curve {
+        let expected = 1.0 - ((seconds + 0.2) / 10.2).min(1.0);
+        assert!((share - expected).abs() < 0.05, "{share} after {seconds} s");
     }
 
-    let words = pictures::words(&folder.text("out/visibility.svg"));
+    let words = pictures::words(&folder.text("out/staleness.svg"));
     assert!(words.contains("0 2 s 4 s 6 s 8 s 10 s"), "{words}");
 }
 
@@ -139,9 +139,8 @@ fn a_cache_does_not_look_slow() {
         'namespace.kv.replicas' = ['SIN']
     "};
     let all = illustrations(&run(&format!("{scenario}{further}"), ""));
-    assert_eq!(names(&all), ["trade-off", "trade-off-median"]);
 
-    let mut dots = items(&plot(&all, "trade-off-median")["cases"]).iter();
+    let mut dots = items(&plot(&all, "trade-off")["cases"]).iter();
     let cached = dots.find(|dot| dot["name"] == "cached").unwrap();
     assert!(cached["y"]["number"].as_f64() < Some(0.005), "{cached}");
 }
@@ -160,18 +159,21 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
         "at = \"LHR\"\ntimeout = \"1s\"\nnamespace",
     );
     let all = illustrations(&run(&format!("{scenario}{fault}"), ""));
-    assert_eq!(names(&all)[0], "timeline");
 
-    let course = &plot(&all, "timeline")["cases"][0];
-    assert_eq!(course["incidents"], serde_json::json!([[60.0, 120.0]]));
-    let lines = items(&course["lines"]);
-    let line_names: Vec<&Value> = lines.iter().map(|line| &line["name"]).collect();
-    assert_eq!(line_names, ["write errors", "read errors"]);
+    let timeline = plot(&all, "timeline");
+    assert_eq!(
+        timeline["facets"][0]["incidents"],
+        serde_json::json!([[60.0, 120.0]])
+    );
+    assert_eq!(
+        texts(&timeline["series"], "text"),
+        ["write errors", "read errors"]
+    );
 
-    for point in lines.iter().flat_map(|line| items(&line["points"])) {
-        match point[0].as_f64().unwrap() {
-            ..55.0 | 125.0.. => assert_eq!(point[1], 0.0, "{point}"),
-            65.0..115.0 => assert_eq!(point[1], 1.0, "{point}"),
+    for (seconds, share) in lines(&all, "timeline").concat() {
+        match seconds {
+            ..55.0 | 125.0.. => assert_eq!(share, 0.0, "{seconds}"),
+            65.0..115.0 => assert_eq!(share, 1.0, "{seconds}"),
             _ => {}
         }
     }
@@ -192,10 +194,8 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
     let goals = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
     let all = illustrations(&run(&scenario, goals));
 
-    assert_eq!(
-        all["charts"][0]["title"],
-        "The cases by read latency p99 and write latency p99"
-    );
+    let axes = ["x", "y"].map(|axis| &plot(&all, "trade-off")[axis]["name"]);
+    assert_eq!(axes, ["Write latency p99", "Read latency p99"]);
 }
 
 /// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of it.
@@ -205,15 +205,214 @@ fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
         "--vary ttl=0s,1s,10s,1h --require staleness.max<2h --require staleness.max<5s --trials 2";
     let folder = run(include_str!("illustrations/straight-line.toml"), options);
 
-    let words = pictures::words(&folder.text("out/setting-1.svg"));
+    let words = pictures::words(&folder.text("out/comparison-1.svg"));
     for expected in [
         "0 s",
         "1 s",
         "10 s",
         "1 h",
-        "TTL, logarithmic",
+        "TTL (log scale)",
         "must be < 5 s",
     ] {
         assert!(words.contains(expected), "{expected}: {words}");
     }
+}
+
+/// Three replicas, with clients near each of them.
+const GLOBAL: &str = r#"
+trials = 4
+duration = "60s"
+[namespace.kv]
+keys = 10
+replicas = ["IAD", "FRA", "SIN"]
+replication.quorum = { r = 2, w = 2 }
+timeout = "1s"
+[client.users]
+at = ["IAD", "LHR", "SIN", "NRT"]
+reads = "80/s"
+writes = "20/s"
+"#;
+
+fn with_fault(what: &str, options: &str) -> Value {
+    let fault = format!("[fault.f]\nwhat.{what}\nstart = '20s'\nfor = '30s'\n");
+    illustrations(&run(&format!("{GLOBAL}{fault}"), options))
+}
+
+/// Each link of the map, such as `Frankfurt route London`.
+fn links(illustrations: &Value) -> Vec<String> {
+    let map = plot(illustrations, "map");
+    let names = texts(&map["locations"], "name");
+
+    let mut links = Vec::new();
+    for link in items(&map["links"]) {
+        let [a, b] = [0, 1].map(|end| names[link["ends"][end].as_u64().unwrap() as usize]);
+        links.push(format!(
+            "{} {} {}",
+            a.min(b),
+            link["kind"].as_str().unwrap(),
+            a.max(b)
+        ));
+    }
+    links.sort();
+    links
+}
+
+/// The locations and the share of failed reads of each group of clients.
+fn read_errors(illustrations: &Value) -> Vec<(&str, f64)> {
+    let impact = &illustrations["impacts"][0];
+    let outcomes = items(&impact["rows"][0]["outcomes"]).iter();
+    let shares = outcomes.map(|it| it["read_errors"]["number"].as_f64().unwrap());
+    texts(&impact["groups"], "locations")
+        .into_iter()
+        .zip(shares)
+        .collect()
+}
+
+#[test]
+fn a_partition_is_on_the_map_and_split_by_side() {
+    let all = with_fault("partition.at = ['SIN', 'NRT']", "");
+
+    let expected = [
+        "Frankfurt faulty Singapore",
+        "Frankfurt replication Washington",
+        "Frankfurt route London",
+        "Singapore faulty Washington",
+        "Singapore route Tokyo",
+    ];
+    assert_eq!(links(&all), expected);
+
+    let [
+        ("Singapore and Tokyo", asia),
+        ("Washington and London", 0.0),
+    ] = read_errors(&all)[..]
+    else {
+        panic!("{:?}", read_errors(&all));
+    };
+    assert!(asia > 0.95, "{asia}");
+}
+
+/// Everybody notices the election, but only the clients at the leader's site stay without service.
+#[test]
+fn a_small_harm_everywhere_does_not_hide_an_outage_in_one_location() {
+    let all = with_fault(
+        "site-down = { at = 'IAD', clients = 'fail' }",
+        "--set replication=consensus",
+    );
+
+    let [("Washington", 1.0), (_, others)] = read_errors(&all)[..] else {
+        panic!("{:?}", read_errors(&all));
+    };
+    assert!(0.0 < others && others < 0.5, "{others}");
+}
+
+#[test]
+fn chance_does_not_split_the_clients() {
+    for seed in 1..=5 {
+        let all = with_fault(
+            "store-errors = { namespaces = ['kv'], share = '30%' }",
+            &format!("--seed {seed}"),
+        );
+        assert_eq!(texts(&all["impacts"][0]["groups"], "name"), ["All clients"]);
+    }
+}
+
+#[test]
+fn one_region_is_a_diagram_of_its_nodes() {
+    let scenario = GLOBAL
+        .replace(r#"["IAD", "FRA", "SIN"]"#, "{ FRA = 3 }")
+        .replace(r#"["IAD", "LHR", "SIN", "NRT"]"#, "'FRA'");
+    let all = illustrations(&run(&scenario, "--set replication=primary-backup"));
+
+    let expected = [
+        "Frankfurt route Frankfurt.1",
+        "Frankfurt route Frankfurt.2",
+        "Frankfurt route Frankfurt.3",
+        "Frankfurt.1 replication Frankfurt.2",
+        "Frankfurt.1 replication Frankfurt.3",
+    ];
+    assert_eq!(links(&all), expected);
+    assert!(plot(&all, "map")["locations"][0]["coordinates"].is_null());
+}
+
+/// Each of 10 keys is read twice a second at each of 4 locations, so a cache with a TTL of 2 s
+/// fetches it every 2.5 s plus a round trip of up to 0.25 s. Later tiers without a TTL pass that on.
+#[test]
+fn the_request_path_has_the_rate_that_reaches_each_tier() {
+    let caches = "cache.local = { ttl = '2s', coalesce = true }\ncache.edge.ttl = '1ms'";
+    let all = illustrations(&run(&GLOBAL.replace("timeout = \"1s\"", caches), ""));
+
+    let hops = items(&all["request_paths"][0]["hops"]);
+    assert_eq!(hops.len(), 3);
+    for (hop, expected) in hops.iter().zip([77.5..82.5, 14.3..16.2, 14.3..16.2]) {
+        assert!(
+            expected.contains(&hop["per_second"].as_f64().unwrap()),
+            "{hop}"
+        );
+    }
+}
+
+#[test]
+fn a_grid_has_never_exactly_where_quorums_overlap() {
+    let all = illustrations(&run(GLOBAL, "--vary r=1,2,3 --vary w=1,2,3"));
+
+    let grid = plot(&all, "comparison-1");
+    for (r, w) in (1..=3).flat_map(|r| [(r, 1), (r, 2), (r, 3)]) {
+        assert_eq!(
+            grid["cells"][r - 1][w - 1]["is_never"],
+            r + w > 3,
+            "R={r}, W={w}"
+        );
+    }
+}
+
+/// An old value lasts for one TTL plus the slowest possible write and fetch, which take about a second.
+#[test]
+fn each_search_has_a_curve_with_its_threshold_and_its_solution() {
+    let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");
+    let all = illustrations(&run(
+        &scenario,
+        "--vary r=1,2 --maximize ttl --require staleness.max<5s",
+    ));
+
+    for name in ["comparison-1", "comparison-2"] {
+        let curve = plot(&all, name);
+        let solution = items(&curve["points"])
+            .iter()
+            .find(|it| it["is_chosen"] == true);
+        assert_eq!(curve["limit"]["at"], 5.0);
+        assert!(
+            (3.0..5.0).contains(&solution.unwrap()["at"].as_f64().unwrap()),
+            "{curve}"
+        );
+    }
+}
+
+#[test]
+fn of_many_faults_the_worst_comes_first() {
+    let mut scenario = GLOBAL.to_owned();
+    for (start, at) in [
+        (10, "IAD"),
+        (18, "FRA"),
+        (26, "SIN"),
+        (34, "IAD"),
+        (42, "FRA', 'SIN"),
+    ] {
+        scenario += &format!(
+            "[fault.at-{start}]\nwhat.replica-down.at = ['{at}']\nstart = '{start}s'\nfor = '5s'\n"
+        );
+    }
+    let all = illustrations(&run(&scenario, ""));
+    assert_eq!(
+        texts(&all["impacts"], "title")[0],
+        "Replica in Frankfurt and Singapore down"
+    );
+}
+
+#[test]
+fn a_failed_link_to_a_distant_primary_is_on_the_map() {
+    let all = with_fault(
+        "link-down = { from = 'NRT', to = 'IAD' }",
+        "--set replication=primary-backup",
+    );
+    assert!(links(&all).contains(&"Tokyo faulty Washington".to_owned()));
 }

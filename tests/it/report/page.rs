@@ -161,7 +161,7 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 
 #[test]
 #[ignore = "slow"]
-fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
+fn the_page_joins_the_blocks_of_the_terminal() {
     let folder = Folder::empty();
     let run = folder.edgelag("run -o out --trials 2 --require write.p50<9s");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
@@ -169,26 +169,23 @@ fn the_page_joins_the_blocks_of_the_terminal_and_has_no_blue_failures() {
     assert!(text.matches("\n─").count() > 1, "{text}");
 
     let page = folder.text("out/report.html");
-    let section = between(&page, r#"id="table""#, "</section>")[0];
+    let section = between(&page, r#"id="table""#, "</details>")[0];
     assert_eq!(section.matches("<table").count(), 1);
     assert!(section.contains("Read errors") && section.contains("Utilization"));
-    assert!(!section.contains(r#"class="fresh""#));
 }
 
 #[test]
-fn the_page_contains_the_files_of_its_charts() {
+fn the_page_links_to_the_files_of_its_charts() {
     let folder = small();
     let page = folder.text("out/report.html");
-    let links = between(&page, "<a download=\"", "\">");
-    assert!(links.len() > 1);
+    let links = between(&page, "<a href=\"", "\">");
 
-    for link in links {
-        let (file, data) = link
-            .split_once("\" href=\"data:image/svg+xml;base64,")
-            .unwrap();
-        let svg = BASE64_STANDARD.decode(data).unwrap();
-        assert!(svg == folder.bytes(&format!("out/{file}")), "{file}");
-    }
+    assert!(links.contains(&"map.svg"), "{links:?}");
+    assert!(
+        links
+            .iter()
+            .all(|file| folder.at("out").join(file).exists())
+    );
 }
 
 /// Appends `markup` to every text of a manifest, except those that name a variant of an enum.
@@ -202,7 +199,9 @@ fn forge(value: &mut Value, markup: &str) {
         }
         Value::Object(fields) => {
             for (key, field) in fields {
-                if !["mark", "tone", "quantity"].contains(&key.as_str()) {
+                let is_enum = ["mark", "tone", "quantity", "components", "kind", "x", "y"]
+                    .contains(&key.as_str());
+                if !is_enum || field.is_object() {
                     forge(field, markup);
                 }
             }
@@ -331,7 +330,7 @@ fn the_page_stays_below_its_size_limit() {
         .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("duration=40s").run().exits(0);
     assert!(folder.text("out/run.json").contains("\"locations\": 344"));
-    assert!(words(&folder.text("out/report.html")).contains("from 339 locations"));
+    assert!(words(&folder.text("out/report.html")).contains("from 344 locations"));
     let size = folder.bytes("out/report.html").len();
     assert!(size < 500_000, "{size} bytes");
 }

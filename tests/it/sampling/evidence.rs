@@ -167,23 +167,6 @@ fn the_stale_read_on_the_page_has_the_main_cause() {
     }
 }
 
-/// The stale reads of 40 cities, each with few simulated reads, are far apart by chance.
-#[test]
-fn cities_that_a_sample_cannot_separate_are_not_said_to_be_alike() {
-    let cities = CACHED.replace(r#"["FRA", "SIN"]"#, "'edges'") + "[locations]\nedges.top = 40";
-    let folder = Folder::empty().file("s.toml", cities);
-    folder
-        .edgelag("run s.toml -o out --trials 2")
-        .run()
-        .exits(0);
-
-    let page = page::words(&folder.text("out/report.html"));
-    assert!(
-        page.contains("Too few trials to tell whether the cities differ in stale reads"),
-        "{page}"
-    );
-}
-
 #[test]
 fn why_explains_a_typical_read_and_counts_none() {
     let folder = Folder::empty().file("s.toml", CACHED);

@@ -52,12 +52,12 @@ fn why_draws_no_read_that_the_page_already_shows() {
 
     // Makes the explained read that of the run.
     let mut manifest = manifest_after_why(&folder);
-    let chart = manifest["parts"][0]["chart"].clone();
+    let chart = manifest["parts"][1]["chart"].clone();
     assert!(chart.is_object());
     manifest["illustrations"]["charts"][1] = chart;
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
 
-    let part = &manifest_after_why(&folder)["parts"][0];
+    let part = &manifest_after_why(&folder)["parts"][1];
     assert!(
         part["lines"].is_array() && part["chart"].is_null(),
         "{part}"

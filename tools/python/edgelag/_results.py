@@ -91,7 +91,7 @@ class Results:
 
     @property
     def pictures(self) -> dict[str, Picture]:
-        """The charts by name, such as "latency" or "visibility"."""
+        """The charts by name, such as "latency" or "staleness"."""
         pictures = {}
         for file, content in self.files.items():
             if file.endswith(".svg"):

@@ -82,7 +82,7 @@ impl Cache {
 
     fn kind(&self) -> &'static str {
         match self.tier {
-            Tier::Upper => "second-tier cache",
+            Tier::Upper => "upper cache",
             Tier::Edge => "edge cache",
             Tier::Local => "local cache",
         }

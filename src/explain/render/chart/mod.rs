@@ -51,7 +51,7 @@ fn reason(context: &ReadContext, caches: &[Cache]) -> &'static str {
 
     match cause {
         Cause::EdgeCache => "the cache keeps the old value",
-        Cause::UpperCache => "the second-tier cache keeps the old value",
+        Cause::UpperCache => "the upper cache keeps the old value",
         Cause::LocalCache => "the local cache keeps the old value",
         Cause::NegativeEntry => "a cache keeps \"not found\"",
         Cause::Revalidating => "the cache answers first and refreshes later",

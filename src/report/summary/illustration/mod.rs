@@ -1,136 +1,106 @@
-//! The charts of a run: which ones it gets, and with which words.
+//! What a report shows besides its summary: the map, tiles, the impact of faults, and charts.
 //!
-//! Their values are written by the same functions as those of the verdict and the table, so that a
-//! figure has one value on the page.
+//! The shape of the question decides which of them a run gets. Their values are formatted by the
+//! same functions as those of the summary, so that a metric has one value on the page.
 
-mod cities;
-mod incidents;
-mod one_case;
-mod setting;
+mod comparison;
+mod distributions;
+pub(crate) mod impact;
+mod map;
+pub(crate) mod single_run;
 mod source;
+mod timelines;
 mod trade_off;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::{Cities, Figure};
+use edgelag_model::case::Case;
 
-use super::DecidedRun;
+use super::{DecidedRun, Table};
 use crate::charts::Chart;
-use source::{Shown, Source};
+use impact::Impact;
+use single_run::{RequestPath, Tile};
+use source::Source;
 
-/// More charts would hide the table.
-const MAX_CHARTS: usize = 4;
-
-/// The name of the chart of a typical stale read or broken flow.
+/// The name of the chart of a typical stale read or failed flow.
 pub const STORY: &str = "story";
 
+/// The name of the chart in which `why` compares its fixes.
+pub(crate) const FIXES: &str = "why-fixes";
+
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 12] = [
-    incidents::FAILURES,
-    incidents::LOAD,
-    one_case::VISIBILITY,
+pub(crate) const CHART_NAMES: [&str; 11] = [
+    map::NAME,
+    timelines::FAILURES,
+    timelines::LOAD,
+    comparison::NAMES[0],
+    comparison::NAMES[1],
+    comparison::NAMES[2],
+    trade_off::NAME,
+    distributions::STALENESS,
+    distributions::LATENCY,
+    distributions::CAUSES,
     STORY,
-    one_case::LATENCY,
-    one_case::CAUSES,
-    cities::NAMES[0],
-    cities::NAMES[1],
-    setting::NAMES[0],
-    setting::NAMES[1],
-    trade_off::NAMES[0],
-    trade_off::NAMES[1],
 ];
 
-/// The charts of a run.
+/// The pictures of a run, as data. `run.json` stores them for the page.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Illustrations {
-    /// At most four, in the order of the page.
+    /// In the order of the page, which starts with the map.
     pub charts: Vec<Chart>,
-    /// A sentence for each chart whose values would not differ.
-    pub(crate) sentences: Vec<String>,
+    pub(crate) impacts: Vec<Impact>,
+    pub(crate) tiles: Vec<Tile>,
+    pub(crate) request_paths: Vec<RequestPath>,
+    /// The main metrics at each location of a single case.
+    pub(crate) by_location: Option<Table>,
 }
 
 impl Illustrations {
-    pub(crate) fn of(run: &DecidedRun) -> Illustrations {
-        let source = Source::new(run);
+    pub(crate) fn new(run: &DecidedRun) -> Illustrations {
         let mut all = Illustrations::default();
+        if run.decision.candidates.is_empty() {
+            return all;
+        }
 
-        let mut shown = Vec::new();
+        let source = Source::new(run);
+        all.charts.push(map::with_results(&source));
+        all.impacts = impact::impacts(&source);
         if run.incidents.are_timed() {
-            shown.extend(incidents::timelines(&source));
-        }
-        match run.decision.candidates.len() {
-            0 => {}
-            1 => shown.extend(of_one_case(&source)),
-            _ => shown.extend(of_cases(&source)),
+            all.charts.extend(timelines::charts(&source));
         }
 
-        for item in shown {
-            match item {
-                Shown::Chart(chart) => all.charts.push(chart),
-                Shown::Sentence(sentence) => all.sentences.push(sentence),
-            }
+        if !run.is_single() {
+            all.charts.extend(comparison::charts(&source));
         }
-        all.charts.truncate(MAX_CHARTS);
+        // Two metrics would flatter a case that copes with a fault by failing in a third.
+        if all.impacts.is_empty() {
+            all.charts.extend(trade_off::chart(&source));
+        }
+        all.charts.extend(distributions::staleness(&source));
+        all.charts.extend(distributions::latency(&source));
+
+        if run.is_single() {
+            all.charts.extend(distributions::causes(&source));
+            all.tiles = single_run::tiles(run);
+            all.request_paths = single_run::request_paths(&source);
+            all.by_location = single_run::by_location(&source);
+        }
         all
     }
 
-    /// Adds the story of a broken flow after the charts of incidents, if need be in place
-    /// of the last chart. Returns whether it did. `explain` is only called if there is room.
-    pub fn add_broken_flow(&mut self, explain: impl FnOnce() -> Option<Chart>) -> bool {
-        let comes_first =
-            |chart: &Chart| [incidents::FAILURES, incidents::LOAD].contains(&chart.name.as_str());
-        let position = self
-            .charts
-            .iter()
-            .take_while(|chart| comes_first(chart))
-            .count();
-
-        if position < MAX_CHARTS
-            && let Some(chart) = explain()
-        {
-            self.charts.insert(position, chart);
-            self.charts.truncate(MAX_CHARTS);
-            return true;
-        }
-        false
-    }
-
-    /// Adds a chart that explains the one on old and new values, beside it. Explaining takes a
-    /// simulation, so `explain` is only called if there is room for its chart.
-    pub fn add_explanation(&mut self, explain: impl FnOnce() -> Option<Chart>) {
-        let mut names = self.charts.iter().map(|chart| &chart.name);
-        if let Some(position) = names.position(|name| name == one_case::VISIBILITY)
-            && self.charts.len() < MAX_CHARTS
-            && let Some(chart) = explain()
-        {
-            self.charts.insert(position + 1, chart);
+    /// Only the map, for a case without results.
+    pub(crate) fn from_case(case: &Case) -> Illustrations {
+        Illustrations {
+            charts: vec![map::without_results(case)],
+            ..Illustrations::default()
         }
     }
 }
 
-fn of_one_case(source: &Source) -> Vec<Shown> {
-    let mut shown = Vec::new();
-    shown.extend(one_case::visibility(source));
-    shown.extend(one_case::latency(source).map(Shown::Chart));
-    shown.extend(one_case::causes(source).map(Shown::Chart));
-    for figure in [Figure::StaleRate, Figure::READ_P99] {
-        shown.extend(cities::by_city(source, 0, &figure.into()));
-    }
-    shown
-}
-
-fn of_cases(source: &Source) -> Vec<Shown> {
-    let charts = if source.run.names.is_ordered() {
-        setting::charts(source)
-    } else {
-        trade_off::charts(source)
-    };
-    let mut shown: Vec<Shown> = charts.into_iter().map(Shown::Chart).collect();
-
-    if let Some(of_each_city) = source.tabled().find(|it| it.cities == Cities::Each)
-        && let Some(&best) = source.run.decision.chosen.first().or(source.rows.first())
-    {
-        shown.extend(cities::by_city(source, best, &of_each_city));
-    }
-    shown
+/// The objective of a comparison of fixes, as bars.
+pub(crate) fn fixes(run: &DecidedRun) -> Option<Chart> {
+    let source = Source::new(run);
+    let objective = source.sheet.series.first()?;
+    Some(comparison::bars(&source, FIXES, objective, |_| ""))
 }

@@ -1,14 +1,16 @@
-//! What charts are made from: the values of the table, and the curves of the cases.
+//! What pictures are made from: the values of the table, and the curves of the cases.
+
+use itertools::Itertools;
 
 use edgelag_experiment::{CaseResults, Curves, FigureValue};
-use edgelag_model::case::{Case, Figure, Goal, Selection, Unit};
+use edgelag_model::case::{Better, Case, Cities, Figure, Goal, Selection, Unit};
+use edgelag_scenario::text::escape;
 
-use crate::charts::Chart;
-use crate::charts::values::{Limit, Value, for_drawing};
-use crate::summary::sheet::Sheet;
+use crate::charts::values::{Limit, Value, bounds, for_drawing};
+use crate::summary::sheet::{Series, Sheet};
 use crate::summary::{DecidedRun, Extent, tables};
 use crate::text::format::capitalised;
-use crate::text::numbers::{interval, limit};
+use crate::text::numbers::limit;
 
 pub(super) struct Source<'a> {
     pub(super) run: &'a DecidedRun<'a>,
@@ -17,27 +19,69 @@ pub(super) struct Source<'a> {
     pub(super) rows: Vec<usize>,
 }
 
-/// A chart, or what is said in its place.
-#[expect(
-    clippy::large_enum_variant,
-    reason = "a run has only a few, and most are charts"
-)]
-pub(super) enum Shown {
-    Chart(Chart),
-    /// Its values do not differ.
-    Sentence(String),
-}
-
 impl<'a> Source<'a> {
     pub(super) fn new(run: &'a DecidedRun<'a>) -> Source<'a> {
-        let sheet = Sheet::new(run, Extent::Usual);
+        let mut sheet = Sheet::new(run, Extent::Usual);
         let rows = tables::rows(run, &sheet);
+        sheet.merge_sides();
         Source { run, sheet, rows }
     }
 
-    /// The metrics of the table, in its order.
-    pub(super) fn tabled(&self) -> impl Iterator<Item = Selection> {
-        self.sheet.series.iter().map(|it| it.selection.clone())
+    pub(super) fn is_chosen(&self, case: usize) -> bool {
+        self.run.decision.chosen.contains(&case)
+    }
+
+    /// The chosen cases, the best first. Those of a search are ranked by their solutions.
+    pub(super) fn best_first(&self) -> Vec<usize> {
+        let Some(solutions) = &self.run.decision.solutions else {
+            return self
+                .rows
+                .iter()
+                .copied()
+                .filter(|&it| self.is_chosen(it))
+                .collect();
+        };
+
+        let sign = if solutions.minimize { 1.0 } else { -1.0 };
+        let solved = solutions
+            .all
+            .iter()
+            .filter_map(|it| Some((it.case()?, sign * it.best.as_ref()?.value.number)));
+        solved
+            .sorted_by(|(_, a), (_, b)| a.total_cmp(b))
+            .map(|(case, _)| case)
+            .collect()
+    }
+
+    /// Whether the system of a case does not allow its settings.
+    pub(super) fn is_forbidden(&self, case: usize) -> bool {
+        self.run.candidate(case).assessment.is_forbidden()
+    }
+
+    /// At most `count` cases that span the table, including the best one.
+    pub(super) fn few_cases(&self, count: usize) -> Vec<usize> {
+        let mut cases = self.rows.clone();
+        if !cases.iter().all(|&case| self.is_forbidden(case)) {
+            cases.retain(|&case| !self.is_forbidden(case));
+        }
+
+        let best = cases.iter().position(|&case| self.is_chosen(case));
+        spread(cases.len(), count, best)
+            .into_iter()
+            .map(|it| cases[it])
+            .collect()
+    }
+
+    /// A subtitle from sentences, which says so if a picture leaves out cases.
+    pub(super) fn subtitle(&self, sentences: &[&str], shown_cases: usize) -> String {
+        let all = self.run.decision.candidates.len();
+        let omission =
+            (shown_cases < all).then(|| format!("{shown_cases} of {all} cases are shown."));
+        sentences
+            .iter()
+            .copied()
+            .chain(omission.as_deref())
+            .join(" ")
     }
 
     /// The value of a case, as the table has it if it has the metric.
@@ -57,50 +101,121 @@ impl<'a> Source<'a> {
         self.results(case).case
     }
 
-    /// The curves of the namespace whose value of a figure the summary has.
-    pub(super) fn curves_behind(&self, case: usize, figure: Figure) -> Option<&'a Curves> {
-        let namespace = self.get(case, figure)?.namespace;
-        let mut curves = self.results(case).curves.iter();
-        curves.find(|curves| {
-            namespace
-                .as_ref()
-                .is_none_or(|name| *name == curves.namespace)
-        })
+    /// The curves with the highest value of a metric among the namespaces of a case, and among the
+    /// alternatives of an `any_of`.
+    pub(super) fn curves_behind(
+        &self,
+        case: usize,
+        selection: impl Into<Selection>,
+    ) -> Option<&'a Curves> {
+        let selection = selection.into();
+        let alternatives = self.run.candidate(case).cases.iter();
+        let values = alternatives.filter_map(|it| Some((it, it.figures().get(&selection).ok()?)));
+        let (results, worst) = values.max_by(|(_, a), (_, b)| a.value().total_cmp(&b.value()))?;
+        results
+            .curves
+            .iter()
+            .find(|it| Some(&it.namespace) == worst.namespace.as_ref())
+    }
+
+    /// The value at each location, the worst first. Of the alternatives of an `any_of`, the worst
+    /// one counts.
+    pub(super) fn by_location(&self, case: usize, selection: &Selection) -> Vec<FigureValue> {
+        let alternatives = self.run.candidate(case).cases.iter();
+        let mut values = alternatives
+            .flat_map(|it| it.figures().by_city(selection))
+            .collect_vec();
+        values.sort_by(|a, b| b.value().total_cmp(&a.value()));
+        if selection.figure.better() == Better::Higher {
+            values.reverse();
+        }
+        values
+            .into_iter()
+            .unique_by(|it| it.location.clone())
+            .collect()
     }
 
     /// A value as the table has it.
     pub(super) fn value(&self, figure: Figure, value: &FigureValue) -> Value {
         let number = value.value();
+        let interval = self.run.interval_text(figure, value);
         Value {
             number: number.is_finite().then(|| for_drawing(number)),
             is_at_least: value.is_at_least,
-            text: self.run.value_text(figure, value),
-            interval: interval(figure, value),
+            text: self.run.text_without_interval(figure, value),
+            bounds: if interval.is_empty() && !value.is_at_least {
+                None
+            } else {
+                bounds(&value.estimate)
+            },
+            interval,
         }
     }
 
-    /// The name of a figure as the title of an axis, with the unit that its ticks lack.
-    pub(super) fn title(&self, selection: &Selection) -> String {
-        let unit = match selection.figure.unit() {
-            Unit::Dollars => " in USD",
-            Unit::PerSecond => " per second",
-            Unit::Bytes => " in bytes",
-            Unit::BytesPerSecond => " in bytes per second",
-            Unit::Share | Unit::Seconds | Unit::Count => "",
-        };
-        capitalised(&self.run.title(selection, None)) + unit
+    /// The value of a case in a series.
+    pub(super) fn cell(&self, series: &Series, case: usize) -> Option<Value> {
+        Some(self.value(series.figure(), series.cells[case].value.as_ref().ok()?))
     }
 
-    /// The limit for a figure; of several, the one that most cases miss.
+    pub(super) fn title(&self, selection: &Selection) -> String {
+        capitalised(&self.run.title(selection, None))
+    }
+
+    /// The name of a metric whose values are those of single locations. Some of these cover the
+    /// whole run even if the table has the values during a fault.
+    pub(super) fn title_by_location(&self, selection: &Selection) -> String {
+        let run = self.run;
+        let title = self.label_across_namespaces(&selection.clone().in_cities(Cities::Together));
+        match run.when(&selection.clone().in_cities(Cities::Each), None) {
+            Some(when) => format!("{title} {when}"),
+            None if run.incidents.are_timed() => format!("{title} over the whole run"),
+            None => title,
+        }
+    }
+
+    /// The name of a metric, which says so if its values are those of the worst namespace.
+    pub(super) fn label_across_namespaces(&self, selection: &Selection) -> String {
+        let figure = selection.figure;
+        let is_of_worst = selection.namespace.is_none()
+            && !(figure.is_of_sites() || figure.is_additive())
+            && self.case(0).namespaces.len() > 1;
+        self.run.label(selection, None)
+            + if is_of_worst {
+                " (worst namespace)"
+            } else {
+                ""
+            }
+    }
+
+    /// The name of a namespace of a case, without what all of them share; may be empty.
+    pub(super) fn name(&self, case: usize, namespace: &str) -> String {
+        let of_case = (!self.run.is_single()).then(|| self.run.names.name(case));
+        let of_namespace = (self.case(case).namespaces.len() > 1).then(|| escape(namespace));
+        of_case.into_iter().chain(of_namespace).join(", ")
+    }
+
+    /// The title with the unit that the ticks of an axis lack.
+    pub(super) fn axis_title(&self, selection: &Selection) -> String {
+        let unit = match selection.figure.unit() {
+            Unit::Dollars => " (USD)",
+            Unit::PerSecond => " (per second)",
+            Unit::Bytes => " (bytes)",
+            Unit::BytesPerSecond => " (bytes per second)",
+            Unit::Share | Unit::Seconds | Unit::Count => "",
+        };
+        self.title(selection) + unit
+    }
+
+    /// The threshold on a metric; of several, the one that the most cases fail.
     pub(super) fn limit(&self, selection: &Selection) -> Option<Limit> {
-        let misses = |goal: &&Goal| {
+        let failures = |goal: &&Goal| {
             let values = self.values(selection);
             values.filter(|value| !goal.allows(value.value())).count()
         };
 
         let goals = self.run.goals.iter().copied().rev();
         let of_figure = goals.filter(|goal| goal.selection == *selection && goal.limit.is_finite());
-        let goal = of_figure.max_by_key(misses)?;
+        let goal = of_figure.max_by_key(failures)?;
 
         Some(Limit {
             at: goal.limit,
@@ -109,33 +224,26 @@ impl<'a> Source<'a> {
         })
     }
 
-    /// The first two of the figures that differ between the cases, and of which at least `least`
-    /// cases have a value.
-    pub(super) fn two_that_vary(
-        &self,
-        candidates: impl Iterator<Item = Selection>,
-        least: usize,
-    ) -> Vec<Selection> {
-        let mut found = Vec::new();
-        for selection in candidates {
-            if found.len() < 2 && !found.contains(&selection) && self.varies(&selection, least) {
-                found.push(selection);
-            }
-        }
-        found
-    }
-
-    /// Whether at least `least` cases have a value of a figure, and these do not all read the same.
-    pub(super) fn varies(&self, selection: &Selection, least: usize) -> bool {
-        let texts: Vec<String> = self
-            .values(selection)
-            .map(|value| self.run.value_text(selection.figure, &value))
-            .collect();
-        texts.len() >= least && texts.iter().any(|text| *text != texts[0])
-    }
-
-    fn values(&self, selection: &Selection) -> impl Iterator<Item = FigureValue> {
+    pub(super) fn values(&self, selection: &Selection) -> impl Iterator<Item = FigureValue> {
         let cases = 0..self.run.decision.candidates.len();
         cases.filter_map(move |case| self.get(case, selection))
     }
+}
+
+/// At most `count` evenly spaced positions in a list, of which the nearest gives way to `needed`.
+/// `count` must be at least 2.
+pub(super) fn spread(length: usize, count: usize, needed: Option<usize>) -> Vec<usize> {
+    if length <= count {
+        return (0..length).collect();
+    }
+
+    let mut positions = (0..count)
+        .map(|it| it * (length - 1) / (count - 1))
+        .collect_vec();
+    if let Some(needed) = needed
+        && let Some(nearest) = positions.iter_mut().min_by_key(|it| it.abs_diff(needed))
+    {
+        *nearest = needed;
+    }
+    positions
 }

@@ -135,6 +135,7 @@ impl Data {
             "is_at_least": self.flag(),
             "text": self.text(),
             "interval": self.text(),
+            "bounds": self.maybe(Data::pair),
         })
     }
 
@@ -150,23 +151,50 @@ impl Data {
 /// A point of a curve of shares, with its interval.
 fn curve_point(data: &mut Data) -> Value {
     let share = data.number() / data.scale.max(1.0);
-    json!({ "x": data.number(), "y": share, "low": data.number(), "high": data.number() })
+    json!({ "x": data.number(), "y": share, "interval": data.maybe(Data::pair) })
 }
 
-fn visibility(data: &mut Data) -> Value {
-    json!({ "curve": data.curve("x", curve_point), "longest": data.maybe(Data::value) })
+fn map(data: &mut Data) -> Value {
+    json!({ "locations": data.list(location), "links": data.list(link) })
 }
 
-fn latency(data: &mut Data) -> Value {
-    json!({ "histograms": data.short_list(histogram) })
+fn location(data: &mut Data) -> Value {
+    const COMPONENTS: [&str; 5] = ["clients", "cache", "upper_cache", "replica", "leader"];
+
+    let has_coordinates = data.rng.random_bool(0.98);
+    json!({
+        "name": data.text(),
+        "coordinates": has_coordinates.then(|| data.pair()),
+        "components": data.short_list(|data| data.one_of(&COMPONENTS).into()),
+        "faults": data.short_list(|data| data.text().into()),
+        "is_cut_off": data.flag(),
+        "value": data.maybe(Data::value),
+    })
 }
 
-fn histogram(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "percentiles": data.text(), "classes": data.list(class) })
+fn link(data: &mut Data) -> Value {
+    json!({
+        "ends": [data.rng.random_range(0..12), data.rng.random_range(0..12)],
+        "kind": data.one_of(&["route", "replication", "faulty"]),
+    })
 }
 
-fn class(data: &mut Data) -> Value {
-    json!({ "up_to": data.maybe(|data| data.text().into()), "share": data.value() })
+fn heatmap(data: &mut Data) -> Value {
+    json!({
+        "tone": data.tone(),
+        "rows": data.list(|data| data.text().into()),
+        "columns": data.list(|data| data.text().into()),
+        "cells": data.short_list(|data| data.list(cell).into()),
+    })
+}
+
+fn cell(data: &mut Data) -> Value {
+    json!({
+        "value": data.maybe(Data::value),
+        "remark": data.text(),
+        "is_never": data.flag(),
+        "is_chosen": data.flag(),
+    })
 }
 
 fn bars(data: &mut Data) -> Value {
@@ -174,14 +202,25 @@ fn bars(data: &mut Data) -> Value {
 }
 
 fn bar(data: &mut Data) -> Value {
-    json!({ "name": data.text(), "value": data.value(), "remark": data.text() })
+    json!({
+        "group": data.text(),
+        "name": data.text(),
+        "value": data.maybe(Data::value),
+        "remark": data.text(),
+        "is_chosen": data.flag(),
+    })
 }
 
-fn timeline(data: &mut Data) -> Value {
-    json!({ "quantity": data.quantity(), "cases": data.short_list(timeline_case) })
+fn lines(data: &mut Data) -> Value {
+    json!({
+        "x": data.one_of(&["quantile", "seconds_since_write", "seconds_of_trial"]),
+        "y": data.quantity(),
+        "series": data.short_list(|data| json!({ "text": data.text(), "tone": data.tone() })),
+        "facets": data.short_list(facet),
+    })
 }
 
-fn timeline_case(data: &mut Data) -> Value {
+fn facet(data: &mut Data) -> Value {
     json!({
         "name": data.text(),
         "incidents": data.list(Data::pair),
@@ -190,13 +229,7 @@ fn timeline_case(data: &mut Data) -> Value {
 }
 
 fn line(data: &mut Data) -> Value {
-    json!({
-        "name": data.text(),
-        "value": data.maybe(Data::value),
-        "tone": data.tone(),
-        "is_wide": data.flag(),
-        "points": data.list(Data::pair),
-    })
+    json!({ "series": data.rng.random_range(0..12), "samples": data.curve("x", curve_point) })
 }
 
 fn setting(data: &mut Data) -> Value {
@@ -214,7 +247,6 @@ fn setting_point(data: &mut Data) -> Value {
         "at": data.number(),
         "name": data.text(),
         "value": data.value(),
-        "interval": data.maybe(Data::pair),
         "misses": data.flag(),
         "is_chosen": data.flag(),
     })
@@ -233,9 +265,7 @@ fn dot(data: &mut Data) -> Value {
         "name": data.text(),
         "x": data.value(),
         "y": data.value(),
-        "tone": data.tone(),
-        "stands_out": data.flag(),
-        "is_rejected": data.flag(),
+        "is_chosen": data.flag(),
     })
 }
 
@@ -315,14 +345,14 @@ fn assert_holds_for_any_data(kind: &str, plot: fn(&mut Data) -> Value) {
 }
 
 #[test]
-fn old_and_new_value() {
-    assert_holds_for_any_data("visibility", visibility);
+fn heatmaps() {
+    assert_holds_for_any_data("heatmap", heatmap);
 }
 
 #[test]
 #[ignore = "slow"]
-fn classes_of_latency() {
-    assert_holds_for_any_data("latency", latency);
+fn maps() {
+    assert_holds_for_any_data("map", map);
 }
 
 #[test]
@@ -332,8 +362,8 @@ fn named_bars() {
 
 #[test]
 #[ignore = "slow"]
-fn timelines() {
-    assert_holds_for_any_data("timeline", timeline);
+fn line_charts() {
+    assert_holds_for_any_data("lines", lines);
 }
 
 #[test]

@@ -3,12 +3,12 @@
 
 /** Fills an element with a part of the report, in which the engine has escaped all names. */
 function showExcerpt(element, html) {
-  const opened = [...element.querySelectorAll("details[open] > summary")];
-  const titles = opened.map((summary) => summary.textContent);
+  const folds = [...element.querySelectorAll("summary")];
+  const wasOpen = new Map(folds.map((it) => [it.textContent, it.parentElement.open]));
   element.innerHTML = html;
 
   for (const summary of element.querySelectorAll("summary")) {
-    summary.parentElement.open = titles.includes(summary.textContent);
+    summary.parentElement.open = wasOpen.get(summary.textContent) ?? summary.parentElement.open;
   }
 }
 

@@ -327,9 +327,13 @@ fn quorum_n_r_w() {
 /// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
 #[test]
 #[ignore = "slow"]
-fn policies_side_by_side() {
+fn seventeen_systems() {
     let settings = ["warmup=190s", "duration=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10);
+    assert_explanations_hold(
+        include_str!("../../../../../tests/it/game/stores.toml"),
+        &settings,
+        10,
+    );
 }
 
 /// The rows of a history. Writes end with the answer to their client or with their commit.

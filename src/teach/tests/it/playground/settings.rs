@@ -61,8 +61,11 @@ fn set(text: &str, path: &str, value: &str) -> String {
 /// The quickstart with one rate for reads and writes.
 fn with_mix() -> String {
     QUICKSTART
-        .replace("reads = \"158.4/s\"", "arrivals.poisson = \"160/s\"")
-        .replace("writes = \"1.6/s\"", "mix = { read = 0.99, write = 0.01 }")
+        .replace("reads = \"160/s\"", "arrivals.poisson = \"160/s\"")
+        .replace(
+            "writes = \"100/min\"",
+            "mix = { read = 0.99, write = 0.01 }",
+        )
 }
 
 #[test]
@@ -72,7 +75,7 @@ fn settings_are_found_with_their_values() {
         ("namespace.preferences.replication.quorum.r", "1"),
         ("namespace.preferences.replication.quorum.w", "2"),
         ("namespace.preferences.replicas", "3 (IAD, FRA, SIN)"),
-        ("client.users.writes", "1.6/s"),
+        ("client.users.writes", "100/min"),
     ] {
         assert_eq!(shown(QUICKSTART, path), label);
     }
@@ -194,7 +197,7 @@ fn impossible_settings_are_errors() {
 /// stay.
 #[test]
 fn inherited_values_get_a_line() {
-    let ttl = "namespace.kv.cache.edge.ttl";
+    let ttl = "namespace.preferences.cache.edge.ttl";
     let changed = set(PREFERENCES, ttl, "\"5min\"");
     assert_eq!(shown(&changed, ttl), "5 min");
 

@@ -1,0 +1,213 @@
+//! A metric over two settings, as a grid of colored cells.
+
+use std::ops::Range;
+
+use itertools::Itertools;
+use plotters::prelude::*;
+use plotters::style::text_anchor::HPos;
+use serde::{Deserialize, Serialize};
+
+use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
+use super::layout::Frame;
+use super::style::{INK, PAPER, PX, Tone, WIDTH};
+use super::typography::{Font, LINE, Label};
+use super::values::Value;
+
+/// The most rows, and the most columns.
+pub(crate) const MAX_SIDE: usize = 10;
+
+const GAP: i32 = 3 * PX;
+const PADDING: i32 = 2 * PX;
+const MIN_ROW: i32 = 46 * PX;
+/// Few rows share this height.
+const MIN_BODY: i32 = 200 * PX;
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Heatmap {
+    pub(crate) tone: Tone,
+    /// The values of the first setting, such as `R=1`.
+    pub(crate) rows: Vec<String>,
+    pub(crate) columns: Vec<String>,
+    /// By row and column.
+    pub(crate) cells: Vec<Vec<HeatmapCell>>,
+}
+
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct HeatmapCell {
+    pub(crate) value: Option<Value>,
+    /// Goes below the value, such as `fails`.
+    pub(crate) remark: String,
+    /// Whether the configuration rules out what the metric counts.
+    pub(crate) is_never: bool,
+    pub(crate) is_chosen: bool,
+}
+
+/// Columns that don't fit side by side continue in another block below.
+struct Blocks {
+    columns: Vec<Range<usize>>,
+    left: i32,
+    cell_width: i32,
+    head_height: i32,
+    row_height: i32,
+}
+
+impl Draw for Heatmap {
+    fn height(&self, _width: i32) -> i32 {
+        let blocks = self.blocks();
+        let block = blocks.head_height + rows(self.rows().len(), blocks.row_height);
+        rows(blocks.columns.len().max(1), block)
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let blocks = self.blocks();
+        let numbers = self.cells().filter_map(|it| it.value.as_ref()?.number);
+        let (lowest, highest) = numbers.minmax().into_option().unwrap_or_default();
+        let frame = |column: usize, top: i32, height: i32| {
+            let left = blocks.left + rows(column, blocks.cell_width);
+            Frame::between(
+                (left + GAP, top + GAP),
+                (left + blocks.cell_width, top + height),
+            )
+        };
+
+        let mut top = 0;
+        for columns in &blocks.columns {
+            for (column, name) in self.columns[columns.clone()].iter().enumerate() {
+                let lines = wrap(Font::regular(INK), name, blocks.cell_width);
+                write_centered(canvas, frame(column, top, blocks.head_height), &lines)?;
+            }
+            top += blocks.head_height;
+
+            for (name, cells) in self.rows().iter().zip(&self.cells) {
+                let lines = row_name(name);
+                let first_line = top + (blocks.row_height + GAP - rows(lines.len(), LINE)) / 2;
+                canvas.write_lines((0, first_line), HPos::Left, &lines)?;
+
+                let cells = cells.iter().take(columns.end).skip(columns.start);
+                for (column, cell) in cells.enumerate() {
+                    let color = cell.color(self.tone, lowest..highest);
+                    cell.draw(canvas, frame(column, top, blocks.row_height), color)?;
+                }
+                top += blocks.row_height;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Heatmap {
+    fn rows(&self) -> &[String] {
+        at_most(MAX_SIDE, &self.rows)
+    }
+
+    fn cells(&self) -> impl Iterator<Item = &HeatmapCell> {
+        at_most(MAX_SIDE, &self.cells)
+            .iter()
+            .flat_map(|row| at_most(MAX_SIDE, row))
+    }
+
+    fn blocks(&self) -> Blocks {
+        let names = self.rows().iter().flat_map(|name| row_name(name));
+        let left = names.map(|it| it.width()).max().unwrap_or(0) + PADDING;
+        let columns = at_most(MAX_SIDE, &self.columns);
+
+        let names = self.cells().map(|it| &it.remark).chain(columns);
+        let values = self.cells().map(|it| (Font::bold(INK), it.text()));
+        let texts = values.chain(names.map(|it| (Font::regular(INK), it.as_str())));
+        let widths = texts.flat_map(|(font, text)| {
+            text.split(' ')
+                .map(move |word| font.fit(word, WIDTH / 3).width())
+        });
+        let fitting = (WIDTH - left) / (widths.max().unwrap_or(0) + GAP + 2 * PADDING);
+
+        let block_count = columns.len().div_ceil(fitting as usize).max(1);
+        let per_block = columns.len().div_ceil(block_count).max(1);
+        let cell_width = (WIDTH - left) / rows(per_block, 1);
+
+        let heads = columns
+            .iter()
+            .map(|it| wrap(Font::regular(INK), it, cell_width).len());
+        let lines = self.cells().map(|it| it.lines(cell_width).len());
+        let height = |lines: Option<usize>| rows(lines.unwrap_or(1), LINE) + GAP + 2 * PADDING;
+        let starts = (0..columns.len()).step_by(per_block);
+
+        Blocks {
+            columns: starts
+                .map(|it| it..(it + per_block).min(columns.len()))
+                .collect(),
+            left,
+            cell_width,
+            head_height: height(heads.max()),
+            row_height: height(lines.max())
+                .max(MIN_ROW)
+                .max(MIN_BODY / rows(self.rows().len().max(3), 1)),
+        }
+    }
+}
+
+impl HeatmapCell {
+    fn text(&self) -> &str {
+        self.value.as_ref().map_or("", |it| &it.text)
+    }
+
+    fn lines(&self, cell_width: i32) -> Vec<Label> {
+        let ink = if self.is_never { PAPER } else { INK };
+        let mut lines = wrap(Font::bold(ink), self.text(), cell_width);
+        lines.extend(wrap(Font::regular(ink), &self.remark, cell_width));
+        lines
+    }
+
+    /// The higher the value, the stronger the tint. Only "never" has a solid color.
+    fn color(&self, tone: Tone, values: Range<f64>) -> RGBAColor {
+        let intensity = match self.value.as_ref().map(|it| it.number) {
+            _ if self.is_never => return Tone::New.color().into(),
+            None | Some(Some(0.0)) => return Tone::Neutral.color().mix(0.06),
+            Some(None) => 1.0,
+            // The scale spans at least a factor of two, so that noise does not look like a pattern.
+            Some(Some(number)) => {
+                (number - values.start) / (values.end - values.start).max(values.start)
+            }
+        };
+
+        let percent = 14 + (38.0 * intensity.clamp(0.0, 1.0)) as u8;
+        tone.color().mix(f64::from(percent) / 100.0)
+    }
+
+    fn draw<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        frame: Frame,
+        color: RGBAColor,
+    ) -> Drawn<B> {
+        if self.is_chosen {
+            let inside = frame.grown(-2 * PX);
+            canvas.fill(frame, INK)?;
+            canvas.fill(inside, PAPER)?;
+            canvas.fill(inside, color)?;
+        } else {
+            canvas.fill(frame, color)?;
+        }
+
+        if let Some(value) = &self.value {
+            canvas.tooltip(frame, value.with_interval());
+        }
+        write_centered(canvas, frame, &self.lines(frame.width() + GAP))
+    }
+}
+
+fn row_name(name: &str) -> Vec<Label> {
+    Font::regular(INK).wrap(name, WIDTH / 4, 2)
+}
+
+fn wrap(font: Font, text: &str, cell_width: i32) -> Vec<Label> {
+    font.wrap(text, cell_width - GAP - 2 * PADDING, 4)
+}
+
+fn write_centered<B: DrawingBackend>(
+    canvas: &mut Canvas<B>,
+    frame: Frame,
+    lines: &[Label],
+) -> Drawn<B> {
+    let top = frame.top.midpoint(frame.bottom) - rows(lines.len(), LINE) / 2;
+    canvas.write_lines((frame.left.midpoint(frame.right), top), HPos::Center, lines)
+}

@@ -1,0 +1,323 @@
+//! The map of a system: its locations with their components, the links between them, and faults.
+//!
+//! Without coordinates, it is a diagram that reads from the clients on the left to the replicas on
+//! the right.
+
+mod geometry;
+mod symbols;
+
+use std::iter::zip;
+
+use itertools::Itertools;
+use plotters::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::callouts::{Callout, Callouts};
+use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
+use super::layout::{Frame, Point, frames_along};
+use super::legend::{HALF_SYMBOL, Legend};
+use super::style::{GROUND, INK, PX, SEA, Tone, WIDTH};
+use super::typography::{Font, Label};
+use super::values::Value;
+use geometry::{Degrees, Projection};
+use symbols::Marker;
+pub(crate) use symbols::{Component, LinkKind};
+
+const MAX_LOCATIONS: usize = 2_000;
+const MAX_LINKS: usize = 2_000;
+
+/// A map has one label and one full-size marker for each part of its width that is this long.
+const WIDTH_PER_LABEL: i32 = 36 * PX;
+/// Up to this many locations have full-size markers even on a phone.
+pub(crate) const ALWAYS_LABELED: usize = (WIDTH / WIDTH_PER_LABEL) as usize;
+/// More links are drawn fainter.
+const MAX_DISTINCT_LINKS: usize = 40;
+const LEGEND_GAP: i32 = 6 * PX;
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Map {
+    /// The most important first. Later ones may have their names only in tooltips.
+    pub(crate) locations: Vec<MapLocation>,
+    pub(crate) links: Vec<Link>,
+}
+
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct MapLocation {
+    pub(crate) name: String,
+    /// If any location has none, the map is a diagram.
+    pub(crate) coordinates: Option<Degrees>,
+    pub(crate) components: Vec<Component>,
+    /// What faults do to it, such as `down`.
+    pub(crate) faults: Vec<String>,
+    /// Whether a partition separates it from the others.
+    pub(crate) is_cut_off: bool,
+    pub(crate) value: Option<Value>,
+}
+
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Link {
+    /// Positions in [`Map::locations`].
+    pub(crate) ends: [usize; 2],
+    pub(crate) kind: LinkKind,
+}
+
+impl Draw for Map {
+    fn height(&self, width: i32) -> i32 {
+        self.frame(width).bottom + LEGEND_GAP + self.legend(width).height()
+    }
+
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let frame = self.frame(canvas.width);
+        let markers = self.markers(frame);
+        let points = markers.iter().map(|it| it.at).collect_vec();
+
+        self.draw_background(canvas, frame, &points)?;
+        let mut callouts = Callouts {
+            all: Vec::new(),
+            bounds: frame.grown(-3 * PX),
+            avoided: self.draw_links(canvas, &points)?,
+            background: SEA,
+        };
+
+        let bottom_first = zip(self.locations(), &markers)
+            .rev()
+            .sorted_by_key(|(_, it)| !it.is_dot);
+        for (location, marker) in bottom_first {
+            let mut radius = marker.radius();
+            if !location.faults.is_empty() {
+                radius += 4 * PX;
+                let halo = Tone::Failed.color().mix(0.35).filled();
+                canvas
+                    .area
+                    .draw(&Circle::new(marker.at, radius + 2 * PX, halo))?;
+            }
+            marker.draw(canvas)?;
+
+            let area = Frame::around(marker.at, radius);
+            canvas.tooltip(area, location.description());
+            if marker.is_dot {
+                callouts.avoided.push(area);
+            } else {
+                let callout = Callout {
+                    marker: marker.at,
+                    radius,
+                    lines: location.label(),
+                };
+                callouts.all.insert(0, callout);
+            }
+        }
+
+        callouts.draw(canvas)?;
+        self.draw_legend(canvas, frame.bottom + LEGEND_GAP)
+    }
+}
+
+impl Map {
+    fn locations(&self) -> &[MapLocation] {
+        at_most(MAX_LOCATIONS, &self.locations)
+    }
+
+    fn projection(&self, width: i32) -> Option<Projection> {
+        let all: Option<Vec<_>> = self.locations().iter().map(|it| it.coordinates).collect();
+        Some(Projection::new(&all?, width))
+    }
+
+    fn frame(&self, width: i32) -> Frame {
+        if let Some(projection) = self.projection(width) {
+            return projection.frame;
+        }
+        let longest = self.columns().iter().map(Vec::len).max().unwrap_or(0);
+        Frame::between((0, 0), (width, 130 * PX + rows(longest.min(7), 40 * PX)))
+    }
+
+    /// The positions of the clients, the upper caches and the replicas of a diagram.
+    fn columns(&self) -> [Vec<usize>; 3] {
+        let mut columns = [const { Vec::new() }; 3];
+        let all = self.locations().iter().enumerate();
+        for (position, location) in all.sorted_by_key(|(_, it)| (!it.is_cut_off, &it.name)) {
+            let column = if location.components.contains(&Component::Replica) {
+                2
+            } else {
+                usize::from(location.components.contains(&Component::UpperCache))
+            };
+            columns[column].push(position);
+        }
+        columns
+    }
+
+    /// If there are too many locations to label, all but the most important one in each area become
+    /// dots.
+    fn markers(&self, frame: Frame) -> Vec<Marker<'_>> {
+        let points = match self.projection(frame.width()) {
+            Some(projection) => {
+                let all = self.locations().iter().filter_map(|it| it.coordinates);
+                all.map(|it| projection.locate(it)).collect()
+            }
+            None => self.diagram(frame),
+        };
+
+        let room = (frame.width() / WIDTH_PER_LABEL) as usize;
+        let mut areas: Vec<Frame> = Vec::new();
+        let mut markers = Vec::new();
+        for (rank, (location, at)) in zip(self.locations(), points).enumerate() {
+            let area = Frame::around(at, WIDTH_PER_LABEL * 2 / 3);
+            let is_key =
+                location.components.contains(&Component::Replica) || !location.faults.is_empty();
+            let is_labeled = self.locations.len() <= room
+                || (is_key && rank < room / 2)
+                || (areas.len() < room * 3 / 4 && !areas.iter().any(|it| it.overlaps(area)));
+
+            areas.extend(is_labeled.then_some(area));
+            markers.push(Marker {
+                at,
+                components: &location.components,
+                is_dot: !is_labeled,
+            });
+        }
+
+        let (radii, mut points): (Vec<_>, Vec<_>) = markers
+            .iter_mut()
+            .filter(|it| !it.is_dot)
+            .map(|it| (it.radius(), &mut it.at))
+            .unzip();
+        geometry::separate(&mut points, &radii);
+        markers
+    }
+
+    fn diagram(&self, frame: Frame) -> Vec<Point> {
+        let strip = |from_percent: i32, to_percent: i32, margin: i32| Frame {
+            left: frame.width() * from_percent / 100,
+            right: frame.width() * to_percent / 100,
+            ..frame.grown(-margin * PX)
+        };
+
+        let columns = self.columns();
+        let [clients, caches, replicas] = columns.each_ref().map(Vec::len);
+        let arranged = [
+            geometry::stack(clients, strip(16, 36, 12)),
+            geometry::stack(caches, strip(40, 48, 30)),
+            geometry::ring(replicas, strip(58, 82, 48)),
+        ];
+
+        let located = columns.concat().into_iter().zip(arranged.concat());
+        located.sorted().map(|(_, point)| point).collect()
+    }
+
+    fn draw_background<B: DrawingBackend>(
+        &self,
+        canvas: &Canvas<B>,
+        frame: Frame,
+        points: &[Point],
+    ) -> Drawn<B> {
+        canvas.fill(frame, SEA)?;
+        for land in self
+            .projection(frame.width())
+            .iter()
+            .flat_map(Projection::land)
+        {
+            canvas.area.draw(&Polygon::new(land, GROUND))?;
+        }
+
+        let points_where = |is_cut_off: bool| {
+            let located =
+                zip(self.locations(), points).filter(|(it, _)| it.is_cut_off == is_cut_off);
+            located.map(|(_, &at)| at).collect_vec()
+        };
+        if let Some(side) = geometry::side(&points_where(true), &points_where(false), frame) {
+            canvas.fill(side, Tone::Failed.color().mix(0.1))?;
+        }
+        Ok(())
+    }
+
+    /// Returns what labels should keep clear of.
+    fn draw_links<B: DrawingBackend>(
+        &self,
+        canvas: &Canvas<B>,
+        points: &[Point],
+    ) -> Drawn<B, Vec<Frame>> {
+        let links = at_most(MAX_LINKS, &self.links);
+
+        let mut avoided = Vec::new();
+        for kind in self.link_kinds() {
+            let links = links.iter().filter(|it| it.kind == kind).collect_vec();
+            let is_crowded = links.len() > MAX_DISTINCT_LINKS;
+            for link in links {
+                let [Some(&from), Some(&to)] = link.ends.map(|end| points.get(end)) else {
+                    continue;
+                };
+                let line = if is_crowded {
+                    vec![from, to]
+                } else {
+                    geometry::arc(from, to)
+                };
+
+                if !is_crowded {
+                    avoided.extend(line.array_windows().flat_map(|&[a, b]| frames_along(a, b)));
+                }
+                kind.draw(canvas, line, is_crowded)?;
+            }
+        }
+        Ok(avoided)
+    }
+
+    /// In the order in which a request meets them.
+    fn components(&self) -> impl Iterator<Item = Component> {
+        let all = self.locations().iter().flat_map(|it| &it.components);
+        all.copied().unique().sorted()
+    }
+
+    fn link_kinds(&self) -> impl Iterator<Item = LinkKind> {
+        self.links.iter().map(|it| it.kind).unique().sorted()
+    }
+
+    fn legend(&self, width: i32) -> Legend {
+        let links = self.link_kinds().map(LinkKind::meaning);
+        Legend::new(
+            self.components().map(Component::meaning).chain(links),
+            width,
+        )
+    }
+
+    fn draw_legend<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, top: i32) -> Drawn<B> {
+        let mut centers = self.legend(canvas.width).draw(canvas, top)?.into_iter();
+        for (component, at) in self.components().zip(&mut centers) {
+            let marker = Marker {
+                at,
+                components: &[component],
+                is_dot: false,
+            };
+            marker.draw(canvas)?;
+        }
+        for (kind, (x, y)) in self.link_kinds().zip(centers) {
+            kind.draw(
+                canvas,
+                vec![(x - HALF_SYMBOL, y), (x + HALF_SYMBOL, y)],
+                false,
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl MapLocation {
+    fn label(&self) -> Vec<Label> {
+        const ROOM: i32 = WIDTH * 2 / 5;
+
+        let mut lines = Font::regular(INK).wrap(&self.name, ROOM, 2);
+        lines.extend(
+            self.value
+                .iter()
+                .map(|it| Font::bold(INK).fit(&it.text, ROOM)),
+        );
+        lines.extend(Font::bold(Tone::Failed.ink()).wrap(&self.faults.join(", "), ROOM, 2));
+        lines
+    }
+
+    fn description(&self) -> String {
+        let components = self.components.iter().map(|it| it.meaning().to_owned());
+        let mut parts = components
+            .chain(self.faults.clone())
+            .chain(self.value.iter().map(Value::with_interval));
+        format!("{}: {}", self.name, parts.join(", "))
+    }
+}

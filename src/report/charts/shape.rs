@@ -1,0 +1,60 @@
+//! The shapes of markers, which tell things apart without relying on color.
+
+use std::f64::consts::TAU;
+
+use plotters::prelude::{Polygon, ShapeStyle};
+
+use edgelag_base::math::{cos, sin};
+
+use super::layout::Point;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Shape {
+    Circle,
+    Square,
+    Triangle,
+    Diamond,
+    InvertedTriangle,
+    Star,
+}
+
+impl Shape {
+    pub(super) const ALL: [Shape; 6] = [
+        Shape::Circle,
+        Shape::Square,
+        Shape::Triangle,
+        Shape::Diamond,
+        Shape::InvertedTriangle,
+        Shape::Star,
+    ];
+
+    /// The filled shape. It looks about as large as a circle of this radius.
+    pub(super) fn at(
+        self,
+        (x, y): Point,
+        radius: i32,
+        style: impl Into<ShapeStyle>,
+    ) -> Polygon<Point> {
+        // The first corner is this share of a turn from the top.
+        let (corners, rotation, scale) = match self {
+            Shape::Circle => (16, 0.0, 1.0),
+            Shape::Square => (4, 0.125, 1.3),
+            Shape::Triangle => (3, 0.0, 1.4),
+            Shape::Diamond => (4, 0.0, 1.3),
+            Shape::InvertedTriangle => (3, 0.5, 1.4),
+            Shape::Star => (10, 0.0, 1.5),
+        };
+
+        let mut outline = Vec::new();
+        for corner in 0..corners {
+            let is_notch = self == Shape::Star && corner % 2 == 1;
+            let length = f64::from(radius) * scale * if is_notch { 0.5 } else { 1.0 };
+            let angle = TAU * (rotation + f64::from(corner) / f64::from(corners));
+            outline.push((
+                x + (length * sin(angle)) as i32,
+                y - (length * cos(angle)) as i32,
+            ));
+        }
+        Polygon::new(outline, style)
+    }
+}

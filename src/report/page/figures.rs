@@ -1,0 +1,36 @@
+//! Charts on the page.
+
+use maud::{Markup, PreEscaped, html};
+
+use super::prose::heading;
+use crate::charts::Chart;
+
+/// Wide charts each take a row. The others share rows.
+pub(super) fn gallery(charts: &[&Chart]) -> Markup {
+    let (wide, narrow): (Vec<&Chart>, Vec<&Chart>) = charts.iter().partition(|it| it.is_wide());
+
+    // In rows of three, the fourth would be left alone.
+    html! {
+        @for chart in wide { (figure(chart)) }
+        div .gallery .pairs[narrow.len() == 4] { @for chart in narrow { (figure(chart)) } }
+    }
+}
+
+pub(super) fn figure(chart: &Chart) -> Markup {
+    html! {
+        figure {
+            figcaption { (heading(&chart.title, &chart.subtitle)) }
+            (drawing(chart))
+        }
+    }
+}
+
+/// A wide chart is drawn at two widths, because scaling it to a phone would shrink its text. The
+/// style sheet shows the one that fits.
+pub(super) fn drawing(chart: &Chart) -> Markup {
+    let narrow = PreEscaped(chart.to_element());
+    match chart.to_wide_element() {
+        Some(wide) => html! { div .two-widths { (narrow) (PreEscaped(wide)) } },
+        None => narrow,
+    }
+}

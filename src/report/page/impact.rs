@@ -1,0 +1,79 @@
+//! The impact of a fault: a table of bars that split requests into failed, stale and good ones.
+
+use std::iter::zip;
+
+use maud::{Markup, html};
+
+use crate::charts::values::Value;
+use crate::summary::illustration::impact::{Impact, ImpactRow};
+use crate::summary::unbroken;
+
+pub(super) fn impact(impact: &Impact) -> Markup {
+    html! {
+        table .impact {
+            thead {
+                tr .headings {
+                    td { h2 dir="auto" { (impact.title) } small { (impact.subtitle) } }
+                    @for group in &impact.groups {
+                        th scope="col" { (group.name) small dir="auto" { (group.locations) } }
+                    }
+                    th .latency scope="col" {
+                        "Latency, all clients"
+                        small { "Before → during, if successful" }
+                    }
+                }
+            }
+            tbody { @for case in &impact.rows { (row(case)) } }
+        }
+    }
+}
+
+fn row(row: &ImpactRow) -> Markup {
+    html! {
+        tr {
+            th scope="row" { bdi { (row.name) } small { (row.caption) } }
+            @for outcomes in &row.outcomes {
+                td {
+                    @if let Some(errors) = &outcomes.read_errors {
+                        (outcome("Reads", errors, outcomes.stale_reads.as_ref()))
+                    }
+                    @if let Some(errors) = &outcomes.write_errors { (outcome("Writes", errors, None)) }
+                }
+            }
+            td .latency {
+                @for (name, latency) in zip(["read p99", "write p99"], &row.latencies) {
+                    @if let Some(text) = latency { p { small { (name) } " " (unbroken(text)) } }
+                }
+            }
+        }
+    }
+}
+
+/// `stale` is a share of the requests that succeed.
+fn outcome(requests: &str, errors: &Value, stale: Option<&Value>) -> Markup {
+    let share = |value: &Value| value.number.unwrap_or(0.0).clamp(0.0, 1.0);
+    let failed = share(errors);
+    let failed_or_stale = failed + (1.0 - failed) * stale.map_or(0.0, share);
+    let width = |share: f64| format!("{:.1}%", 100.0 * share);
+
+    html! {
+        div .outcome {
+            span { (requests) }
+            svg aria-hidden="true" {
+                rect .old width=(width(failed_or_stale)) height="100%" {}
+                rect .failed width=(width(failed)) height="100%" {}
+            }
+            div {
+                @if failed > 0.0 { b .failed title=(errors.with_interval()) { (errors.text) " failed" } }
+                @match stale {
+                    Some(stale) if share(stale) > 0.0 => b .old title=(stale.with_interval()) {
+                        @if failed > 0.0 { "rest " } (stale.text) " stale"
+                    },
+                    _ if failed > 0.0 => {},
+                    Some(_) => "all were fresh",
+                    None => "all succeeded",
+                }
+            }
+        }
+    }
+}

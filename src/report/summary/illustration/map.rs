@@ -1,0 +1,497 @@
+//! What the map of a run shows.
+
+use indexmap::IndexMap;
+use itertools::Itertools;
+
+use edgelag_base::geography::great_circle_km;
+use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx};
+use edgelag_model::case::{Case, Cities, Figure, Namespace, Selection};
+use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
+use edgelag_model::replication::PolicyKind;
+use edgelag_model::topology::{enclosing_location, without_covered_nodes};
+
+use super::source::Source;
+use crate::charts::map::{ALWAYS_LABELED, Component, Link, LinkKind, Map, MapLocation};
+use crate::charts::{Chart, Plot};
+use crate::summary::names::{clients, replica_locations};
+use crate::summary::sheet::Role;
+use crate::text::format::capitalised;
+use crate::text::names::city;
+
+pub(super) const NAME: &str = "map";
+
+/// Locations that are all this close together get a diagram, which has room for each node.
+const REGION_KM: f64 = 200.0;
+
+/// Without a leader, all replicas exchange writes. Each is linked only to this many neighbors,
+/// because a larger mesh would hide the map.
+const MAX_PEERS: usize = 4;
+
+/// Collects the parts of one or more cases.
+struct MapBuilder {
+    is_diagram: bool,
+    locations: IndexMap<MarkerKey, MapLocation>,
+    links: IndexMap<[usize; 2], LinkKind>,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+struct MarkerKey {
+    /// The canonical name of a location or, in a diagram, of a node.
+    location: String,
+    /// A diagram has the clients, the upper cache and the replicas of a location apart.
+    column: Option<Component>,
+}
+
+/// A component of a case at a location or node.
+type Endpoint = (LocationIx, Component);
+
+pub(super) fn without_results(case: &Case) -> Chart {
+    MapBuilder::new(&[case]).into_chart(String::new())
+}
+
+/// The only or the best case, with a value for each location. Otherwise all cases together if they
+/// have their replicas and leaders in the same locations, or else the first one.
+pub(super) fn with_results(source: &Source) -> Chart {
+    let run = source.run;
+    let chosen = source.best_first().first().copied();
+    let alternatives = |case: usize| run.candidate(case).cases.iter().map(|it| it.case);
+    let cases = source
+        .rows
+        .iter()
+        .flat_map(|&it| alternatives(it))
+        .collect_vec();
+    let replicas = |case: &&Case| {
+        replica_locations(case)
+            .map(|it| it.name.clone())
+            .sorted()
+            .collect_vec()
+    };
+    let leaders = cases.iter().flat_map(|case| {
+        case.namespaces.iter().filter_map(|it| {
+            Some((
+                &it.name,
+                &case.locations[it.placement.at[it.policy.initial_leader()?]].name,
+            ))
+        })
+    });
+    let has_one_layout = cases.iter().map(replicas).all_equal()
+        && leaders
+            .unique()
+            .map(|(namespace, _)| namespace)
+            .all_unique();
+
+    if chosen.is_none() && source.rows.len() > 1 && has_one_layout {
+        let are_alike = cases.iter().map(|case| without_results(case)).all_equal();
+        let subtitle = if are_alike {
+            ""
+        } else {
+            "The components of all cases combined."
+        };
+        return MapBuilder::new(&cases).into_chart(subtitle.to_owned());
+    }
+
+    let case = chosen.or(source.rows.first().copied()).unwrap_or(0);
+    let mut map = MapBuilder::new(&alternatives(case).collect_vec());
+
+    let mut sentences = Vec::new();
+    if !run.is_single() {
+        sentences.push(format!("Case shown: {}.", run.names.name(case)));
+    }
+    if let Some(selection) = mapped_metric(source, case) {
+        map.add_values(source, case, &selection);
+        sentences.push(format!(
+            "{} at each location.",
+            capitalised(&source.title_by_location(&selection))
+        ));
+        if map.locations.len() > ALWAYS_LABELED {
+            sentences.push("In crowded areas, the highest value has the label.".to_owned());
+        }
+    }
+    map.into_chart(sentences.join(" "))
+}
+
+/// A threshold on locations or a harm, or else read latency, which depends the most on geography.
+fn mapped_metric(source: &Source, case: usize) -> Option<Selection> {
+    let notable = source.sheet.series.iter().filter(|it| {
+        let is_by_location = it.selection.cities == Cities::Each || it.figure().is_of_sites();
+        let is_error_rate = matches!(it.figure(), Figure::ReadErrorRate | Figure::WriteErrorRate);
+        (is_by_location && it.role != Role::Default)
+            || (is_error_rate && it.cells[case].harm().is_some())
+    });
+
+    let figures = source.results(case).figures();
+    notable
+        .map(|it| it.selection.clone())
+        .chain([Figure::READ_P99, Figure::WRITE_P99].map(Selection::of))
+        .find(|it| !figures.by_city(it.clone()).is_empty())
+}
+
+impl MapBuilder {
+    fn new(cases: &[&Case]) -> MapBuilder {
+        let all = cases.iter().flat_map(|case| &case.locations);
+        let coordinates: Option<Vec<_>> = all.map(|it| it.coordinates).collect();
+        let mut map = MapBuilder {
+            is_diagram: coordinates.is_none_or(|all| {
+                all.iter()
+                    .all(|&it| great_circle_km(all[0], it) < REGION_KM)
+            }),
+            locations: IndexMap::new(),
+            links: IndexMap::new(),
+        };
+
+        for case in cases {
+            for index in case.namespace_indices() {
+                map.add_replicas(case, &case.namespaces[index]);
+                map.add_clients(case, index);
+            }
+            for fault in &case.faults {
+                let has_it = |other: &&Case| {
+                    other
+                        .faults
+                        .iter()
+                        .any(|it| it.kind == fault.kind && struck(other, it) == struck(case, fault))
+                };
+                map.add_fault(case, fault, cases.iter().all(has_it));
+                map.add_faulty_links(case, fault);
+            }
+        }
+        map
+    }
+
+    fn key(&self, case: &Case, (at, component): Endpoint) -> (LocationIx, MarkerKey) {
+        let at = if self.is_diagram {
+            at
+        } else {
+            enclosing_location(&case.locations, at)
+        };
+        let column = match component {
+            Component::Clients | Component::Cache => Component::Clients,
+            Component::UpperCache => Component::UpperCache,
+            Component::Replica | Component::Leader => Component::Replica,
+        };
+
+        let location = case.locations[at].name.clone();
+        (
+            at,
+            MarkerKey {
+                location,
+                column: self.is_diagram.then_some(column),
+            },
+        )
+    }
+
+    /// Returns the position of its marker.
+    fn add(&mut self, case: &Case, endpoint @ (_, component): Endpoint) -> usize {
+        let (at, key) = self.key(case, endpoint);
+        let entry = self.locations.entry(key);
+        let position = entry.index();
+
+        let marker = entry.or_insert_with(|| {
+            let location = &case.locations[at];
+            let mut marker = MapLocation {
+                name: city(location),
+                ..MapLocation::default()
+            };
+            if !self.is_diagram {
+                marker.coordinates = location
+                    .coordinates
+                    .map(|it| (it.longitude_deg(), it.latitude_deg()));
+                let nodes = case
+                    .locations
+                    .iter()
+                    .filter(|it| it.parent == Some(at))
+                    .count();
+                marker
+                    .name
+                    .extend((nodes > 1).then(|| format!(" ×{nodes}")));
+            }
+            marker
+        });
+        if !marker.components.contains(&component) {
+            marker.components.push(component);
+        }
+        position
+    }
+
+    fn link(&mut self, case: &Case, ends @ [(from, _), (to, _)]: [Endpoint; 2], kind: LinkKind) {
+        let is_faulty = case.faults.iter().any(|fault| match &fault.effect {
+            FaultEffect::Link { ends, .. } => ends.affects(from, to) || ends.affects(to, from),
+            _ => false,
+        });
+        let kind = if is_faulty { LinkKind::Faulty } else { kind };
+
+        let [a, b] = ends.map(|end| self.add(case, end));
+        if a != b {
+            let known = self.links.entry([a.min(b), a.max(b)]).or_insert(kind);
+            *known = kind.max(*known);
+        }
+    }
+
+    fn add_replicas(&mut self, case: &Case, namespace: &Namespace) {
+        let Namespace {
+            placement, policy, ..
+        } = namespace;
+        let endpoint = |replica: ReplicaIx| (placement.at[replica], Component::Replica);
+
+        for replica in placement.replicas() {
+            self.add(case, endpoint(replica));
+            for receiver in self.receivers(namespace, replica) {
+                self.link(
+                    case,
+                    [replica, receiver].map(endpoint),
+                    LinkKind::Replication,
+                );
+            }
+        }
+
+        let leader = policy.initial_leader().map(|it| placement.at[it]);
+        if let Some(at) = leader
+            && placement.count() > 1
+        {
+            self.add(case, (at, Component::Leader));
+        }
+    }
+
+    /// The replicas that one of them sends writes to.
+    fn receivers(&self, namespace: &Namespace, sender: ReplicaIx) -> Vec<ReplicaIx> {
+        let Namespace {
+            placement, policy, ..
+        } = namespace;
+        let others = placement.nearest[placement.at[sender]]
+            .iter()
+            .copied()
+            .filter(|&it| it != sender);
+
+        // The members of a consensus group also talk to one another, and any of them may lead next.
+        let is_consensus = matches!(policy.kind(), PolicyKind::Consensus(_));
+        // Neighbors alone could form islands. These links are a spanning tree.
+        let nearest_earlier = others.clone().find(|&it| it < sender);
+
+        match policy.initial_leader() {
+            _ if policy.copies_per_key(placement) == 1 => Vec::new(),
+            Some(leader) if policy.relays() => policy.downstream_of(sender, leader, placement),
+            Some(leader) if leader == sender => others.collect(),
+            Some(_) if !is_consensus => Vec::new(),
+            _ if self.is_diagram => others.take(MAX_PEERS).chain(nearest_earlier).collect(),
+            _ => {
+                let remote =
+                    others.filter(|&it| placement.location_of(it) != placement.location_of(sender));
+                remote
+                    .unique_by(|&it| placement.location_of(it))
+                    .take(MAX_PEERS)
+                    .chain(nearest_earlier)
+                    .collect()
+            }
+        }
+    }
+
+    fn add_clients(&mut self, case: &Case, index: NamespaceIx) {
+        let namespace = &case.namespaces[index];
+        let placement = &namespace.placement;
+
+        for population in clients(case).filter(|it| it.namespace == index) {
+            // Writes don't pass through caches.
+            let reads = population
+                .streams
+                .iter()
+                .any(|it| it.gets_per_second() > 0.0);
+            for &at in &population.at {
+                let mut sender = (at, Component::Clients);
+                self.add(case, sender);
+
+                if reads && (namespace.local.is_some() || namespace.edge.is_some()) {
+                    self.add(case, (at, Component::Cache));
+                }
+                if reads && let Some(upper) = &namespace.upper {
+                    let cache = (upper.location_for(at), Component::UpperCache);
+                    self.link(case, [sender, cache], LinkKind::Route);
+                    sender = cache;
+                }
+
+                // The nodes of a location share its requests.
+                let replicas = placement.nearest[sender.0].iter().copied();
+                let stores = replicas.filter(|&it| !namespace.policy.is_arbiter(it));
+                let location = stores.clone().next().map(|it| placement.location_of(it));
+                for nearest in stores.filter(|&it| Some(placement.location_of(it)) == location) {
+                    let replica = (placement.at[nearest], Component::Replica);
+                    self.link(case, [sender, replica], LinkKind::Route);
+                }
+            }
+        }
+    }
+
+    /// A fault of a few links may strike a path that is not on the map yet, such as that of writes to
+    /// a distant primary.
+    fn add_faulty_links(&mut self, case: &Case, fault: &Fault) {
+        let FaultEffect::Link { ends, .. } = &fault.effect else {
+            return;
+        };
+        let markers = |is_included: &[bool]| {
+            let places = is_included
+                .iter()
+                .positions(|&it| it)
+                .map(LocationIx::from_position);
+            let endpoints = places.cartesian_product([Component::Clients, Component::Replica]);
+            let found =
+                endpoints.filter_map(|it| self.locations.get_index_of(&self.key(case, it).1));
+            found.unique().collect_vec()
+        };
+
+        let (from, to) = (markers(&ends.from), markers(&ends.to));
+        if fault.kind != FaultKind::Partition && from.len() * to.len() <= MAX_PEERS {
+            for (a, b) in from
+                .into_iter()
+                .cartesian_product(to)
+                .filter(|(a, b)| a != b)
+            {
+                self.links.insert([a.min(b), a.max(b)], LinkKind::Faulty);
+            }
+        }
+    }
+
+    fn add_fault(&mut self, case: &Case, fault: &Fault, is_in_all_cases: bool) {
+        let components: &[Component] = match fault.effect {
+            FaultEffect::Replicas { .. }
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. } => &[Component::Replica],
+            FaultEffect::Site {
+                caches_only: true, ..
+            } => &[Component::Cache, Component::UpperCache],
+            _ => &[
+                Component::Clients,
+                Component::UpperCache,
+                Component::Replica,
+            ],
+        };
+        let mut places = case.fault_places(fault);
+        if !self.is_diagram {
+            places = without_covered_nodes(&case.locations, &places);
+        }
+
+        for (at, &component) in places.into_iter().cartesian_product(components) {
+            let (shown, key) = self.key(case, (at, component));
+            let Some(marker) = self.locations.get_mut(&key) else {
+                continue;
+            };
+
+            let is_whole = shown == at;
+            let words = fault_words(fault, is_whole)
+                + if is_in_all_cases {
+                    ""
+                } else {
+                    " in some cases"
+                };
+            marker.is_cut_off |= is_whole && is_in_all_cases && fault.kind == FaultKind::Partition;
+            if !marker.faults.contains(&words) {
+                marker.faults.push(words);
+            }
+        }
+    }
+
+    fn add_values(&mut self, source: &Source, case: usize, selection: &Selection) {
+        let figure = selection.figure;
+        let values = source.by_location(case, selection);
+        let case = source.case(case);
+        let component = if figure.is_of_sites() {
+            Component::Replica
+        } else {
+            Component::Clients
+        };
+
+        // Of several nodes, the worst one comes last and so has the marker.
+        for value in values.iter().rev() {
+            let found = case
+                .locations
+                .iter()
+                .position(|it| value.location.as_ref() == Some(&it.name));
+            let key = found.map(|it| self.key(case, (LocationIx::from_position(it), component)).1);
+            if let Some(marker) = key.and_then(|it| self.locations.get_mut(&it)) {
+                marker.value = Some(source.value(figure, value));
+            }
+        }
+    }
+
+    fn into_chart(self, subtitle: String) -> Chart {
+        let importance = |it: &MapLocation| {
+            let has = |component| it.components.contains(&component);
+            (
+                has(Component::Leader),
+                has(Component::Replica),
+                !it.faults.is_empty(),
+            )
+        };
+        let number = |it: &MapLocation| {
+            it.value
+                .as_ref()
+                .map_or(0.0, |it| it.number.unwrap_or(f64::INFINITY))
+        };
+
+        let all = self.locations.into_values().enumerate();
+        let sorted: IndexMap<usize, MapLocation> = all
+            .sorted_by(|(_, a), (_, b)| {
+                importance(b)
+                    .cmp(&importance(a))
+                    .then(number(b).total_cmp(&number(a)))
+            })
+            .collect();
+        let links = self.links.into_iter().map(|(ends, kind)| Link {
+            ends: ends.map(|it| {
+                sorted
+                    .get_index_of(&it)
+                    .expect("sorting keeps all locations")
+            }),
+            kind,
+        });
+
+        Chart {
+            name: NAME.to_owned(),
+            title: "Topology".to_owned(),
+            subtitle,
+            plot: Plot::Map(Map {
+                links: links.collect(),
+                locations: sorted.into_values().collect(),
+            }),
+        }
+    }
+}
+
+/// The canonical names of the locations of a fault, which are comparable across cases.
+fn struck<'a>(case: &'a Case, fault: &Fault) -> Vec<&'a str> {
+    case.fault_places(fault)
+        .into_iter()
+        .map(|at| case.locations[at].name.as_str())
+        .collect()
+}
+
+/// What a fault does to a marker or, unless `is_whole`, to one of its nodes.
+fn fault_words(fault: &Fault, is_whole: bool) -> String {
+    let what = match fault.kind {
+        _ if matches!(
+            fault.effect,
+            FaultEffect::Site {
+                caches_only: true,
+                ..
+            }
+        ) =>
+        {
+            "cache down"
+        }
+        FaultKind::ReplicaDown if is_whole => "replica down",
+        FaultKind::ReplicaDown | FaultKind::SiteDown => "down",
+        FaultKind::SiteSlow => "slow",
+        FaultKind::Partition => "cut off",
+        FaultKind::LinkDown => "link down",
+        FaultKind::LinkSlow => "link slow",
+        FaultKind::LinkLossy => "link lossy",
+        FaultKind::Clock => "clock skew",
+        FaultKind::StoreErrors => "errors",
+        FaultKind::ChangesPaused => "changes paused",
+    };
+    let subject = if is_whole { "" } else { "node " };
+    let when = if matches!(fault.schedule, Schedule::Drawn { .. }) {
+        " at times"
+    } else {
+        ""
+    };
+    format!("{subject}{what}{when}")
+}

@@ -1,0 +1,217 @@
+//! What only the report of a single case has: tiles, the request path, and values by location.
+
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{NamespaceIx, Span};
+use edgelag_experiment::Scope;
+use edgelag_model::cache::Tier;
+use edgelag_model::case::{Figure, Measure, MetricName};
+use edgelag_model::workload::OpKind;
+
+use super::source::Source;
+use crate::summary::names::clients;
+use crate::summary::setup::{cache_rules, policy_in_words, rate};
+use crate::summary::sheet::{Role, Sheet};
+use crate::summary::text::counted;
+use crate::summary::{DecidedRun, Mark, Table, TableCell, TableColumn, TableRow};
+use crate::text::format::capitalised;
+use crate::text::numbers::{limit, percent};
+
+/// As many as fit in one row.
+const MAX_TILES: usize = 6;
+const MAX_REQUEST_PATHS: usize = 4;
+
+const BY_LOCATION: [Figure; 6] = [
+    Figure::StaleRate,
+    Figure::READ_P50,
+    Figure::READ_P99,
+    Figure::WRITE_P99,
+    Figure::ReadErrorRate,
+    Figure::WriteErrorRate,
+];
+
+/// One of the main metrics.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Tile {
+    pub(crate) label: String,
+    pub(crate) value: TableCell,
+    /// Its threshold, such as `< 5 s`.
+    pub(crate) threshold: Option<String>,
+}
+
+/// What the reads of a namespace pass through, from the clients to the replicas.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct RequestPath {
+    pub(crate) clients: Stop,
+    pub(crate) hops: Vec<Hop>,
+}
+
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Stop {
+    pub(crate) name: String,
+    pub(crate) details: String,
+}
+
+/// The requests that reach a stop, on average over the whole run.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Hop {
+    pub(crate) per_second: f64,
+    /// Such as `39 reads/s`.
+    pub(crate) text: String,
+    pub(crate) to: Stop,
+}
+
+pub(super) fn tiles(run: &DecidedRun) -> Vec<Tile> {
+    let mut tiles = Vec::new();
+    for series in Sheet::headline(run).series {
+        let cell = &series.cells[0];
+        let value = cell.value.as_ref().ok();
+        let interval = value.map(|it| run.interval_text(series.figure(), it));
+
+        tiles.push(Tile {
+            label: capitalised(&run.title(&cell.selection, value)),
+            value: TableCell {
+                text: run.cell_text(cell),
+                mark: cell.status.map(Mark::from),
+                interval: interval.unwrap_or_default(),
+            },
+            threshold: match series.role {
+                Role::Threshold(goal) => Some(limit(goal)),
+                _ => None,
+            },
+        });
+    }
+
+    // A threshold that does not pass must not be the one that is left out.
+    tiles.sort_by_key(|it| !matches!(it.value.mark, Some(Mark::Fail | Mark::Inconclusive)));
+    tiles.truncate(MAX_TILES);
+    tiles
+}
+
+pub(super) fn request_paths(source: &Source) -> Vec<RequestPath> {
+    let namespaces = source.case(0).namespace_indices();
+    let paths = namespaces.filter_map(|index| request_path(source, index));
+    paths.take(MAX_REQUEST_PATHS).collect()
+}
+
+/// `None` if nothing reads the namespace.
+fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
+    let results = source.results(0);
+    let case = results.case;
+    let namespace = &case.namespaces[index];
+    let scope = Scope::of_namespace(&namespace.name);
+    let estimate = |metric| {
+        Some(
+            results
+                .summary
+                .get(&scope, Measure::rate(OpKind::Read, metric))?
+                .estimate,
+        )
+    };
+    let hop = |per_second: f64, noun: &str, to: Stop| Hop {
+        per_second,
+        text: rate(per_second, noun),
+        to,
+    };
+
+    // Caches count only the reads that succeed, while the origin counts all requests.
+    let has_errors =
+        estimate(MetricName::ErrorRate).is_some_and(|it| it.value >= Figure::ReadErrorRate.floor());
+    let read = if has_errors {
+        "successful read"
+    } else {
+        "read"
+    };
+
+    let mut hops = Vec::new();
+    for tier in Tier::ALL {
+        let metric = match tier {
+            Tier::Upper => MetricName::UpperHitRatio,
+            Tier::Edge if namespace.local.is_some() => MetricName::EdgeHitRatio,
+            Tier::Edge | Tier::Local => MetricName::HitRatio,
+        };
+        let Some((rules, hit_ratio)) = namespace.tier(tier).zip(estimate(metric)) else {
+            continue;
+        };
+
+        let cache = Stop {
+            name: format!("{} caches", capitalised(tier.name())),
+            details: format!(
+                "{} · hit ratio {}",
+                cache_rules(rules),
+                percent(hit_ratio.value)
+            ),
+        };
+        let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(hit_ratio.trials);
+        hops.push(hop(hit_ratio.n as f64 / seconds, read, cache));
+    }
+
+    let copies = namespace.policy.copies_per_key(&namespace.placement);
+    let replicas = Stop {
+        name: counted(&copies.to_string(), "replica"),
+        details: policy_in_words(case, namespace),
+    };
+    let noun = if hops.is_empty() {
+        "read"
+    } else {
+        "origin request"
+    };
+    let mut to_origin = hop(estimate(MetricName::OriginRequests)?.value, noun, replicas);
+    // These are no reads, so the origin can get more requests than the last cache does.
+    if namespace.tiers().any(|it| {
+        it.refresh_ahead.max(it.stale_while_revalidate) > Span::ZERO || it.refresh_every.is_some()
+    }) {
+        to_origin.text += ", including refreshes";
+    }
+    hops.push(to_origin);
+
+    let locations = clients(case)
+        .filter(|it| it.namespace == index)
+        .flat_map(|it| &it.at);
+    let clients = Stop {
+        name: match source.name(0, &namespace.name).as_str() {
+            "" => "Clients".to_owned(),
+            name => format!("Clients of {name}"),
+        },
+        details: counted(&locations.unique().count().to_string(), "location"),
+    };
+    Some(RequestPath { clients, hops })
+}
+
+/// A row for each location with clients; `None` unless there are several.
+pub(super) fn by_location(source: &Source) -> Option<Table> {
+    let metrics = BY_LOCATION
+        .into_iter()
+        .map(|figure| (figure, source.by_location(0, &figure.into())));
+    let metrics = metrics
+        .filter(|(_, values)| values.iter().any(|it| it.value() > 0.0))
+        .collect_vec();
+
+    let mut rows = Vec::new();
+    let all = metrics.iter().flat_map(|(_, values)| values);
+    for location in all.filter_map(|it| it.location.as_ref()).unique() {
+        let cells = metrics.iter().map(|(figure, values)| {
+            let value = values
+                .iter()
+                .find(|it| it.location.as_ref() == Some(location))?;
+            Some(TableCell {
+                text: source.run.value_text(*figure, value),
+                mark: None,
+                interval: source.run.interval_text(*figure, value),
+            })
+        });
+        rows.push(TableRow {
+            mark: None,
+            name: source.run.names.location(location),
+            cells: cells.map(Option::unwrap_or_default).collect(),
+        });
+    }
+    rows.sort_by(|a, b| a.name.cmp(&b.name));
+
+    let titles = metrics
+        .iter()
+        .map(|&(figure, _)| source.title_by_location(&figure.into()));
+    let columns = titles.map(|it| TableColumn::titled(capitalised(&it)));
+    (rows.len() > 1).then(|| Table::new(columns.collect(), rows))
+}

@@ -1,0 +1,222 @@
+//! The timelines of faults and peaks, with a panel for each case.
+
+use std::ops::Add;
+
+use itertools::Itertools;
+
+use edgelag_experiment::{TimelineMetric, TimelinePoint};
+use edgelag_model::case::{Case, Figure, Period, Timing};
+
+use super::source::Source;
+use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
+use crate::charts::values::{Quantity, Sample, for_drawing};
+use crate::charts::{Chart, Plot, Tone};
+use crate::summary::sample::omits_time;
+use crate::text::format::capitalised;
+use crate::text::numbers::exact_time;
+
+pub(super) const FAILURES: &str = "timeline";
+pub(super) const LOAD: &str = "load";
+
+/// A load is worth a timeline if its highest value is this many times its lowest.
+const NOTABLE_CHANGE: f64 = 1.5;
+
+/// A metric, and its name in timelines.
+type Tracked = (Figure, TimelineMetric);
+
+/// The lines of the first timeline; later ones are drawn on top.
+const SHARES: [Tracked; 3] = [
+    (Figure::StaleRate, TimelineMetric::StaleRate),
+    (Figure::WriteErrorRate, TimelineMetric::WriteErrorRate),
+    (Figure::ReadErrorRate, TimelineMetric::ReadErrorRate),
+];
+
+/// What the second timeline may show, the most telling first.
+const LOADS: [Tracked; 3] = [
+    (Figure::Utilization, TimelineMetric::Utilization),
+    (Figure::OriginRequests, TimelineMetric::OriginRequests),
+    (Figure::READ_P99, TimelineMetric::ReadLatencyP99),
+];
+
+/// Errors and stale reads if there are any, and the load if it changes. For a peak, the load comes
+/// first.
+pub(super) fn charts(source: &Source) -> Vec<Chart> {
+    let cases = source.few_cases(MAX_FACETS);
+    let in_any_case = |tracked: Tracked, holds: fn(f64, f64) -> bool| {
+        cases.iter().any(|&case| {
+            let values = points(source, case, tracked)
+                .into_iter()
+                .map(|it| it.estimate.value);
+            values
+                .minmax()
+                .into_option()
+                .is_some_and(|(lowest, highest)| holds(lowest, highest))
+        })
+    };
+
+    let mut charts = Vec::new();
+    let shares = SHARES
+        .into_iter()
+        .filter(|&it| in_any_case(it, |_, highest| highest > 0.0))
+        .collect_vec();
+    if source.run.incidents.have_peaks()
+        || shares.iter().all(|&(it, _)| it == Figure::StaleRate)
+        || source.run.is_single()
+    {
+        let changes = |lowest, highest| highest > NOTABLE_CHANGE * lowest;
+        let load = LOADS.into_iter().find(|&it| in_any_case(it, changes));
+        charts.extend(load.map(|it| chart(source, LOAD, &cases, &[it])));
+    }
+    if !shares.is_empty() {
+        let position = if source.run.incidents.have_peaks() {
+            charts.len()
+        } else {
+            0
+        };
+        charts.insert(position, chart(source, FAILURES, &cases, &shares));
+    }
+    charts
+}
+
+/// `metrics` must not be empty, and must have one unit.
+fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> Chart {
+    let subjects = metrics.iter().rev().map(|&(figure, _)| match figure {
+        Figure::ReadErrorRate | Figure::WriteErrorRate => "errors".to_owned(),
+        Figure::Utilization => "utilization of the busiest servers".to_owned(),
+        Figure::OriginRequests => "origin requests per second".to_owned(),
+        _ => figure.label(),
+    });
+    let series = metrics.iter().map(|&(figure, _)| LegendEntry {
+        text: source.label_across_namespaces(&figure.into()),
+        // The two error rates would have the same color.
+        tone: Some(if figure == Figure::WriteErrorRate {
+            Tone::Neutral
+        } else {
+            Tone::of(figure)
+        }),
+    });
+
+    Chart {
+        name: name.to_owned(),
+        title: capitalised(&subjects.dedup().join(" and ")) + " over time",
+        subtitle: subtitle(source, cases),
+        plot: Plot::Lines(Lines {
+            x: Domain::SecondsOfTrial,
+            y: Quantity::of(metrics[0].0.unit()),
+            series: series.collect(),
+            facets: cases
+                .iter()
+                .map(|&case| facet(source, case, metrics))
+                .collect(),
+        }),
+    }
+}
+
+fn subtitle(source: &Source, cases: &[usize]) -> String {
+    let when = source
+        .run
+        .incidents
+        .when(&Period::During)
+        .unwrap_or_default();
+    let mut text = format!("Across all locations; shaded {when}.");
+
+    let first_point = |&case: &usize| source.results(case).curves.first()?.timeline.first();
+    let intervals = cases
+        .iter()
+        .filter_map(first_point)
+        .map(|it| it.to - it.from);
+    if let Some(seconds) = intervals.reduce(f64::max) {
+        text += &format!(" Each point covers {}.", exact_time(seconds));
+    }
+    if cases.iter().any(|&case| omits_time(source.case(case))) {
+        text += " Quiet periods are sampled and drawn as their mean.";
+    }
+    source.subtitle(&[&text], cases.len())
+}
+
+fn facet(source: &Source, case: usize, metrics: &[Tracked]) -> Facet {
+    let mut lines = Vec::new();
+    for (series, &tracked) in metrics.iter().enumerate() {
+        let points = points(source, case, tracked);
+        // A line on the axis would only hide the others.
+        if points.iter().all(|it| it.estimate.value == 0.0) {
+            continue;
+        }
+
+        // A line across a gap would show what was never measured.
+        for connected in points.chunk_by(|a, b| a.to >= b.from) {
+            let samples = connected.iter().map(|it| Sample {
+                x: it.from.midpoint(it.to),
+                y: for_drawing(it.estimate.value),
+                interval: None,
+            });
+            lines.push(Line {
+                series,
+                samples: samples.collect(),
+            });
+        }
+    }
+
+    Facet {
+        name: source.run.names.name(case),
+        incidents: incident_times(source.case(case)),
+        lines,
+    }
+}
+
+/// The start and the end of each fault and peak at a fixed time, in seconds.
+fn incident_times(case: &Case) -> Vec<(f64, f64)> {
+    let periods = case.incidents().into_iter().flat_map(|it| match it.timing {
+        Timing::Fixed(periods) => periods,
+        Timing::Random => Vec::new(),
+    });
+    periods
+        .unique()
+        .map(|it| (it.start.as_secs_f64(), it.end.as_secs_f64()))
+        .collect()
+}
+
+/// At each time, the highest value of any namespace, pool of servers, or alternative of an
+/// `any_of`. The rates of namespaces are added instead.
+fn points(source: &Source, case: usize, (figure, metric): Tracked) -> Vec<TimelinePoint> {
+    let of_alternatives = source.run.candidate(case).cases.iter().flat_map(|results| {
+        let of_servers = results
+            .summary
+            .server_timelines
+            .iter()
+            .flat_map(|it| &it.points);
+        let all = results
+            .curves
+            .iter()
+            .flat_map(|it| &it.timeline)
+            .chain(of_servers);
+        let points = all.filter(|it| it.metric == metric).copied();
+        combined(
+            points,
+            if figure.is_additive() {
+                f64::add
+            } else {
+                f64::max
+            },
+        )
+    });
+    combined(of_alternatives, f64::max)
+}
+
+/// One point for each time. Only its value is meaningful, not its interval.
+fn combined(
+    points: impl Iterator<Item = TimelinePoint>,
+    combine: fn(f64, f64) -> f64,
+) -> Vec<TimelinePoint> {
+    let mut points = points
+        .sorted_by(|a, b| a.from.total_cmp(&b.from))
+        .collect_vec();
+    points.dedup_by(|next, kept| {
+        let is_same_time = next.from == kept.from;
+        if is_same_time {
+            kept.estimate.value = combine(kept.estimate.value, next.estimate.value);
+        }
+        is_same_time
+    });
+    points
+}
