@@ -7,9 +7,8 @@ show.
 import hashlib
 import subprocess
 
-# So narrow that the text stays readable if a phone shrinks the picture. It ends below the first
-# chart.
-WIDTH, HEIGHT = 500, 736
+# Just wide enough for the setup to fit next to the map. The picture ends below the request path.
+WIDTH, HEIGHT = 1140, 760
 # The values of Chromium's setting `preferredColorScheme`.
 SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
 FINGERPRINT = "report.sha256"
@@ -37,7 +36,7 @@ def take(page, folder):
             "--headless",
             "--no-sandbox",
             "--hide-scrollbars",
-            "--force-device-scale-factor=2",
+            "--force-device-scale-factor=1.5",
             f"--window-size={WIDTH},{HEIGHT}",
             f"--blink-settings=preferredColorScheme={scheme}",
             f"--screenshot={folder / name}",

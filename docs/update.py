@@ -25,6 +25,7 @@ import screenshots
 from tables import TABLES
 
 ROOT = Path(__file__).resolve().parent.parent
+READMES = [ROOT / "README.md", ROOT / "results/README.md"]
 IMAGES = ROOT / "docs/src/images"
 FOLDERS = ROOT / "target/guide"
 PICTURE_SOURCES = [ROOT / "results/published", FOLDERS]
@@ -48,8 +49,9 @@ EXIT_CODES_WITH_RESULTS = (0, 1, 3)
 def empty_folder(page):
     """A folder for the commands of a page, so that none depends on the files of another page."""
     folder = FOLDERS / page.stem
-    folder.mkdir(parents=True)
-    (folder / "scenarios").symlink_to(ROOT / "scenarios")
+    if not folder.exists():
+        folder.mkdir(parents=True)
+        (folder / "scenarios").symlink_to(ROOT / "scenarios")
     return folder
 
 
@@ -111,7 +113,10 @@ def lines_of(paragraph, span):
 
 
 def scenario_tables(text, names):
-    """The tables of a scenario that have these names, each with its keys."""
+    """The named tables of a scenario, or for `all` everything after its header."""
+    if names == ["all"]:
+        return re.sub(r"\A(#.*\n)*", "", text)
+
     tables = {}
     for table in re.split(r"^(?=\[)", text, flags=re.M):
         name = table.partition("]")[0].lstrip("[")
@@ -153,7 +158,7 @@ def updated(page, binary, folder=ROOT):
 def update_pages(binary, writes):
     """Returns the pages that were out of date."""
     outdated = []
-    for path in [ROOT / "README.md", *sorted((ROOT / "docs/src").rglob("*.md"))]:
+    for path in [*READMES, *sorted((ROOT / "docs/src").rglob("*.md"))]:
         text = path.read_text()
         if not re.search("^<!-- (output|published|tables?): ", text, re.M):
             continue
