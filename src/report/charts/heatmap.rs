@@ -16,7 +16,7 @@ use super::values::Value;
 /// The most rows, and the most columns.
 pub(crate) const MAX_SIDE: usize = 10;
 
-const GAP: i32 = 3 * PX;
+const GAP: i32 = 2 * PX;
 const PADDING: i32 = 2 * PX;
 const MIN_ROW: i32 = 46 * PX;
 /// Few rows share this height.
@@ -108,7 +108,7 @@ impl Heatmap {
 
     fn blocks(&self) -> Blocks {
         let names = self.rows().iter().flat_map(|name| row_name(name));
-        let left = names.map(|it| it.width()).max().unwrap_or(0) + PADDING;
+        let left = names.map(|it| it.width()).max().unwrap_or(0);
         let columns = at_most(MAX_SIDE, &self.columns);
 
         let names = self.cells().map(|it| &it.remark).chain(columns);

@@ -159,7 +159,12 @@ impl Lines {
 
     fn color(&self, series: usize) -> RGBColor {
         let tone = self.series.get(series).and_then(|it| it.tone);
-        tone.map_or(SERIES[series % MAX_SERIES], Tone::color)
+        match tone {
+            // Gray would fade into the shading of a fault.
+            Some(Tone::Neutral) => INK,
+            Some(tone) => tone.color(),
+            None => SERIES[series % MAX_SERIES],
+        }
     }
 
     fn marker(&self, series: usize, at: Point) -> Polygon<Point> {

@@ -104,7 +104,7 @@ pub(super) fn unbreakable_pieces(text: &str) -> Vec<String> {
 fn belong_together(first: &str, second: &str) -> bool {
     let unit = second.split(['/', '.', ',', ';', ')']).next().unwrap_or("");
     let is_quantity = first.ends_with(|c: char| c.is_ascii_digit()) && UNITS.contains(&unit);
-    let is_comparison = ["<", "≤", ">", "≥"].contains(&first);
+    let is_comparison = ["<", "≤", ">", "≥"].contains(&first.trim_start_matches('('));
 
     is_quantity || is_comparison || is_percentile(first) || is_percentile(second)
 }

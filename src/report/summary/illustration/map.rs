@@ -104,7 +104,7 @@ pub(super) fn with_results(source: &Source) -> Chart {
             capitalised(&source.title_by_location(&selection))
         ));
         if map.locations.len() > ALWAYS_LABELED {
-            sentences.push("In crowded areas, the highest value has the label.".to_owned());
+            sentences.push("Labels favor replicas and high values.".to_owned());
         }
     }
     map.into_chart(sentences.join(" "))
