@@ -10,4 +10,4 @@ pub mod recording;
 pub mod theory;
 
 #[cfg(feature = "pages")]
-pub use pages::{PlayArgs, play, playback_script};
+pub use pages::{PlayArgs, play};

@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { assertIncludes } from "./support/assert.js";
 import { DARK_PHONE, DESKTOP, Tab } from "./support/browser.js";
-import { Folder, fetchPlayground, repositoryFile } from "./support/edgelag.js";
+import { Folder, fetchPlayground, repositoryFile, repositoryPath } from "./support/edgelag.js";
 
 async function recordQuickstart(server) {
   const text = repositoryFile("scenarios/quickstart.toml");
@@ -19,24 +19,28 @@ async function recordQuickstart(server) {
   return recording;
 }
 
-/**
- * Plays back the quickstart. The playground keeps its playback private, so this copies the script
- * into a page that exposes the globals `world` and `selected`.
- */
+/** Plays back the quickstart from the unlinked modules, with the globals `world` and `selected`. */
 async function openPlayback(t, screen = DESKTOP) {
   const server = await new Folder().serve(t);
   const recording = await recordQuickstart(server);
   const playground = await fetchPlayground(server);
   const [style] = playground.match(/<style>.*?<\/style>/s);
-  const [script] = playground.match(/const createWorld = .*?return createWorld;\n\}\)\(\);/s);
+  const [land] = playground.match(/<script[^>]*"land-outline".*?<\/script>/s);
+  const body = `<!DOCTYPE html>
+    <meta name="viewport" content="width=device-width">
+    ${style}${land}
+    <main style="margin: 8px"></main>`;
 
   const tab = await Tab.blank(t, screen);
-  await tab.page.setContent(`<!DOCTYPE html>
-    <meta name="viewport" content="width=device-width">
-    ${style}
-    <main style="margin: 8px"></main>
-    <script>${script}</script>`);
-  await tab.page.evaluate((recording) => {
+  await tab.page.route("**", (route) => {
+    const { pathname } = new URL(route.request().url());
+    if (!pathname.endsWith(".js"))
+      return route.fulfill({ body, contentType: "text/html; charset=utf-8" });
+    return route.fulfill({ path: repositoryPath(`src/teach/pages${pathname}`) });
+  });
+  await tab.load(server);
+  await tab.page.evaluate(async (recording) => {
+    const { createWorld } = await import("/playback/world.js");
     window.selected = [];
     const onSelect = (read) => selected.push(read);
     window.world = createWorld(document.querySelector("main"), recording, { onSelect });

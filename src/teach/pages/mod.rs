@@ -1,10 +1,8 @@
 //! The pages of `edgelag play`, and their server.
 
 mod catch;
-mod common;
 mod engine;
 mod play;
-mod playback;
+mod script;
 
 pub use play::{PlayArgs, play};
-pub use playback::playback_script;

@@ -117,7 +117,10 @@ export function findFaults(screenWidth) {
     }
 
     const tiles = all(".tiles li").map((it) => [...it.children].map(words).join(" ").toLowerCase());
-    const prose = [...all(".lead, .request-path:only-of-type .stop:nth-child(3) small").map(words), ...tiles];
+    const prose = [
+      ...all(".lead, .request-path:only-of-type .stop:nth-child(3) small").map(words),
+      ...tiles,
+    ];
 
     // Without all metrics, or with a fault, the tables may lack the values of a distribution.
     if (document.querySelector("#all-figures") && !document.querySelector(".periods"))

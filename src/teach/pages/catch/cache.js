@@ -2,7 +2,7 @@
 //
 // tests/browser/game/truth.test.js gives it the reads of the engine, and compares each answer.
 
-class CityCache {
+export class CityCache {
   /** `ttl` is in seconds. `copy` is `{ picture, storedAt }`, or null for an empty cache. */
   constructor(ttl, copy = null) {
     this.ttl = ttl;
@@ -28,6 +28,6 @@ class CityCache {
   }
 }
 
-function pictureInParis(time) {
+export function pictureInParis(time) {
   return time < 0 ? "cat" : "dog";
 }

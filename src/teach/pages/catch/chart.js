@@ -1,16 +1,23 @@
 // The chart: seconds since the change across, the share of dogs up. It is a canvas, because a
 // thousand pictures move on it.
 
-const READERS = 1000;
+import { byId } from "../common/dom.js";
+import { SPAN } from "./drawing.js";
+import { clamp } from "./geometry.js";
+import { paintSprites, resolveInks } from "./sprites.js";
+import { remInPixels } from "./stage.js";
+import { MINUTE } from "./trial.js";
+
+export const READERS = 1000;
 
 /** The numbers of columns with which a grid has exactly one seat for each reader. */
 const COLUMN_COUNTS = [20, 25, 40, 50];
 
 /** The true line is dashed wherever a drawing is beside it. */
-const TRUE_LINE_STYLE = { width: 6, dashes: [10, 12] };
+export const TRUE_LINE_STYLE = { width: 6, dashes: [10, 12] };
 
 /** The chart for the present size and colours; a change of either needs a new one. */
-class Chart {
+export class Chart {
   constructor() {
     const { clientWidth: width, clientHeight: height } = byId("stage");
     const pixelRatio = Math.min(devicePixelRatio, 3);
@@ -115,7 +122,8 @@ class Chart {
   }
 
   /** Draws shares by second, on a margin that sets them off from the readers. */
-  line(shares, { width = 5, ...style } = {}) {
+  line(shares, options = {}) {
+    const { width = 5, ...style } = options;
     const points = [...shares.entries()].filter(([, share]) => share !== null);
     this.stroke(points, { colour: "sea", width: width + 6 });
     this.stroke(points, { width, ...style });
@@ -179,6 +187,6 @@ function columnsForSquareSeats(width, height) {
   return COLUMN_COUNTS.toSorted((a, b) => distortion(a) - distortion(b))[0];
 }
 
-function describeChart(words) {
+export function describeChart(words) {
   byId("plot").setAttribute("aria-label", words);
 }

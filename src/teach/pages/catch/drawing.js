@@ -1,8 +1,12 @@
 // A drawing: the share of dogs that the player expects, for each second of the chart. A link
 // carries it as a code.
 
+import { shareOfDogs } from "./formulas.js";
+import { interpolate } from "./geometry.js";
+import { MINUTE } from "./trial.js";
+
 /** Seconds on the chart. */
-const SPAN = 120;
+export const SPAN = 120;
 
 /** A code has a digit for every fourth second, with 64 levels. */
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -14,17 +18,17 @@ const CODE_LENGTH = SPAN / SECONDS_PER_DIGIT + 1;
 const POINTS_PER_PERCENT = 3;
 
 /** The values of a function of time, for each second. */
-function eachSecond(share) {
+export function eachSecond(share) {
   return Array.from({ length: SPAN + 1 }, (_, time) => share(time));
 }
 
 /** The drawing without any error. */
-function trueLine(ttl) {
+export function trueLine(ttl) {
   return eachSecond((time) => shareOfDogs(time, ttl));
 }
 
 /** The drawing that joins shares at equal distances. */
-function drawingThrough(shares) {
+export function drawingThrough(shares) {
   return eachSecond((time) => {
     const index = (time / SPAN) * (shares.length - 1);
     return interpolate(shares[Math.floor(index)], shares[Math.ceil(index)], index % 1);
@@ -32,7 +36,7 @@ function drawingThrough(shares) {
 }
 
 /** Fills the seconds that are null: straight between two strokes, level at both ends. */
-function withoutGaps(drawing) {
+export function withoutGaps(drawing) {
   return drawing.map((share, time) => {
     if (share !== null) return share;
 
@@ -44,7 +48,7 @@ function withoutGaps(drawing) {
   });
 }
 
-function codeOf(drawing) {
+export function codeOf(drawing) {
   let code = "";
   for (let time = 0; time <= SPAN; time += SECONDS_PER_DIGIT) {
     code += DIGITS[Math.round(drawing[time] * HIGHEST_DIGIT)];
@@ -53,14 +57,14 @@ function codeOf(drawing) {
 }
 
 /** The drawing of a code; null if it is damaged. */
-function drawingOf(code) {
+export function drawingOf(code) {
   const levels = [...code].map((digit) => DIGITS.indexOf(digit));
   if (levels.length !== CODE_LENGTH || levels.includes(-1)) return null;
   return drawingThrough(levels.map((level) => level / HIGHEST_DIGIT));
 }
 
 /** From 0 to 100, for the true line. */
-function pointsOf(drawing) {
+export function pointsOf(drawing) {
   let distance = 0;
   for (const [time, share] of drawing.entries()) {
     distance += Math.abs(share - shareOfDogs(time, MINUTE));

@@ -5,19 +5,22 @@
 // one miss in 1 + λT reads (Jung, Berger and Balakrishnan, Modeling TTL-based Internet caches,
 // INFOCOM 2003).
 
+import { CityCache } from "./cache.js";
+import { STORED } from "./trial.js";
+
 /** λ: reads per second in each city. */
 const READ_RATE = 1;
 
 /** The positions of the sliders, in seconds. */
-const TTLS = STORED.yours.map(({ ttl }) => ttl);
+export const TTLS = STORED.yours.map(({ ttl }) => ttl);
 
 /** The share of readers who see the dog `time` seconds after the change. */
-function shareOfDogs(time, ttl) {
+export function shareOfDogs(time, ttl) {
   return 1 - (READ_RATE * Math.max(0, ttl - time)) / readsPerFetch(ttl);
 }
 
 /** One of this many readers waits for Paris, because their city has no valid copy. */
-function readsPerFetch(ttl) {
+export function readsPerFetch(ttl) {
   return 1 + READ_RATE * ttl;
 }
 
@@ -25,7 +28,7 @@ function readsPerFetch(ttl) {
  * A generator of numbers in [0, 1): Mulberry32 (T. Ettinger, public domain). It has a seed, so that
  * everybody in a class gets the same picture.
  */
-function randomNumbers(seed) {
+export function randomNumbers(seed) {
   let state = seed;
   return () => {
     state = (state + 0x6d2b79f5) | 0;
@@ -41,7 +44,7 @@ function randomGap(random) {
 }
 
 /** The answer to a reader. Each has a city of their own, so that a thousand show the mean. */
-function answerToReader(number, time, ttl) {
+export function answerToReader(number, time, ttl) {
   const random = randomNumbers(number * 7919 + 17);
 
   // The change does not wait for caches: it falls anywhere in the cycle of fetches.

@@ -1,26 +1,26 @@
 // Numbers, points `[x, y]`, and boxes `{ left, top, right, bottom }`.
 
-function clamp(value, low, high) {
+export function clamp(value, low, high) {
   return Math.min(Math.max(value, low), high);
 }
 
 /** `from` for a part of 0, and `to` for a part of 1. */
-function interpolate(from, to, part) {
+export function interpolate(from, to, part) {
   return from + (to - from) * part;
 }
 
-function pointBetween([fromX, fromY], [toX, toY], part) {
-  return [interpolate(fromX, toX, part), interpolate(fromY, toY, part)];
+function pointBetween(from, to, part) {
+  return [interpolate(from[0], to[0], part), interpolate(from[1], to[1], part)];
 }
 
 /** The point at a part of a line through points of about equal distance. */
-function pointAlong(points, part) {
+export function pointAlong(points, part) {
   const index = part * (points.length - 1);
   return pointBetween(points[Math.floor(index)], points[Math.ceil(index)], index % 1);
 }
 
 /** `count` points on a quadratic Bézier curve. `bend` is a part of its length, clockwise. */
-function arcPoints(from, to, bend, count) {
+export function arcPoints(from, to, bend, count) {
   const [middleX, middleY] = pointBetween(from, to, 0.5);
   const control = [middleX + (to[1] - from[1]) * bend, middleY - (to[0] - from[0]) * bend];
 
@@ -35,7 +35,7 @@ function arcPoints(from, to, bend, count) {
 }
 
 /** The SVG path through points. */
-function pathThrough(points) {
+export function pathThrough(points) {
   if (points.length === 0) return "";
   const pairs = points.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`);
   return `M${pairs.join("L")}`;
@@ -47,7 +47,7 @@ function sideOf(a, b, point) {
 }
 
 /** Whether the segment from `a` to `b` crosses a line through points. */
-function crossesLine(a, b, points) {
+export function crossesLine(a, b, points) {
   for (let index = 1; index < points.length; index += 1) {
     const c = points[index - 1];
     const d = points[index];
@@ -56,10 +56,11 @@ function crossesLine(a, b, points) {
   return false;
 }
 
-function boxAround([x, y], radius) {
+export function boxAround(point, radius) {
+  const [x, y] = point;
   return { left: x - radius, top: y - radius, right: x + radius, bottom: y + radius };
 }
 
-function boxesOverlap(a, b) {
+export function boxesOverlap(a, b) {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }

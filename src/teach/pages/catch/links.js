@@ -1,15 +1,17 @@
 // The ways out of the game: to the lessons and to the playground.
 
+import { byId, h } from "../common/dom.js";
+
 /**
  * `playground` is its address, or null if this page is alone. `lessons` has the title of each
  * lesson by its name. mod.rs writes them.
  */
-const LINKS = JSON.parse(byId("links-out").textContent);
+export const LINKS = JSON.parse(byId("links-out").textContent);
 
-const HAS_PLAYGROUND = LINKS.playground !== null;
+export const HAS_PLAYGROUND = LINKS.playground !== null;
 
 /** The lessons that continue the game. */
-const CACHE_LESSONS = [
+export const CACHE_LESSONS = [
   "05-what-a-ttl-costs",
   "06-which-ttl",
   "07-do-tiers-add",
@@ -17,21 +19,21 @@ const CACHE_LESSONS = [
 ];
 
 /** A list item with the title of a lesson; a link if the page has a playground. */
-function lessonItem(name) {
+export function lessonItem(name) {
   const words = [h("small", {}, `Lesson ${parseInt(name, 10)} `), LINKS.lessons[name]];
   if (!HAS_PLAYGROUND) return h("li", {}, h("span", {}, words));
   return h("li", {}, h("a", { href: `${LINKS.playground}#${name}` }, words));
 }
 
 /** Fills the menu "Go deeper". */
-function showDeeperLessons(names) {
+export function showDeeperLessons(names) {
   const shown = HAS_PLAYGROUND ? names : [];
   byId("deeper").hidden = shown.length === 0;
   byId("deeper").open = false;
   byId("lessons").replaceChildren(...shown.map(lessonItem));
 }
 
-function addPlaygroundLink() {
+export function addPlaygroundLink() {
   if (!HAS_PLAYGROUND) return;
   byId("more").append(h("a", { id: "playground", href: LINKS.playground }, "Playground"));
   byId("first-lesson").href = `${LINKS.playground}#01-how-eventual`;

@@ -1,6 +1,30 @@
 // The order of the scenes, and their addresses: `#why`, `#change/CODE` with a friend's drawing, and
 // `#class/CODE,CODE`.
 
+import { byId, dropFocus, h } from "../common/dom.js";
+import { codeOf, drawingOf } from "./drawing.js";
+import {
+  CACHE_LESSONS,
+  HAS_PLAYGROUND,
+  LINKS,
+  addPlaygroundLink,
+  showDeeperLessons,
+} from "./links.js";
+import { buildMap, clearMap, layOutMap } from "./map.js";
+import { listenForSkips, stopMotion } from "./motion.js";
+import { playAsk, playChange } from "./scenes/ask.js";
+import { playCable } from "./scenes/cable.js";
+import { playClass } from "./scenes/class.js";
+import { playDraw } from "./scenes/draw.js";
+import { playEnd } from "./scenes/end.js";
+import { playKeep } from "./scenes/keep.js";
+import { playMend } from "./scenes/mend.js";
+import { playRain } from "./scenes/rain.js";
+import { playWhy } from "./scenes/why.js";
+import { playYou } from "./scenes/you.js";
+import { simulation } from "./simulation.js";
+import { player, watchInputDevice } from "./stage.js";
+
 const GAME_TITLE = "Catch the old value";
 
 /** `view` is the element of the stage that a scene uses. `lessons` go deeper. */
@@ -76,7 +100,7 @@ let current = null;
 
 const visited = new Set();
 
-function go(id) {
+export function go(id) {
   const keepsFriend = player.friend && SCENES_BEFORE_RESULT.includes(id);
   const data = keepsFriend ? codeOf(player.friend) : "";
   history.pushState(null, "", keepsFriend ? `#${id}/${data}` : `#${id}`);
@@ -105,7 +129,7 @@ function closeScene() {
   clearMap();
 
   // What is hidden now must not keep the focus.
-  document.activeElement?.blur();
+  dropFocus();
   for (const part of ["extra", "acts", "knots"]) byId(part).replaceChildren();
 }
 

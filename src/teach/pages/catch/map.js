@@ -3,6 +3,15 @@
 // Nothing travels from city to city, and Paris sends nothing by itself: a picture moves only as
 // the reply to a question. The map must not suggest anything else.
 
+import { byId, h, s } from "../common/dom.js";
+import { landRings } from "../common/globe.js";
+import { pictureInParis } from "./cache.js";
+import { arcPoints, clamp, pathThrough, pointAlong } from "./geometry.js";
+import { glide, isMotionWanted } from "./motion.js";
+import { projection } from "./projection.js";
+import { glyph } from "./stage.js";
+import { CACHES, MINUTE, PARIS, PLACES, answerAt, cityName, secondsLeft } from "./trial.js";
+
 const LAND_RINGS = landRings();
 
 /** Points along a cable. */
@@ -22,7 +31,7 @@ const PICTURE_WORDS = {
   wait: "waits for Paris",
 };
 
-const map = {
+export const map = {
   /** The scene's reaction to a tap on a city. */
   onCity: null,
   /** The city whose cable is cut. */
@@ -33,7 +42,7 @@ const map = {
   cables: {},
 };
 
-function buildMap() {
+export function buildMap() {
   for (const city of Object.keys(PLACES)) {
     const name = city === PARIS ? "You" : cityName(city);
     map.cities[city] = h(
@@ -53,7 +62,7 @@ function buildMap() {
   }
 }
 
-function layOutMap() {
+export function layOutMap() {
   const { clientWidth: width, clientHeight: height } = byId("stage");
   const toPixels = projection(width, height);
 
@@ -83,13 +92,14 @@ function keepNameOnScreen(city, width) {
   element.style.setProperty("--shift", `${clamp(x, half, width - half) - x}px`);
 }
 
-function place(element, [x, y]) {
+export function place(element, point) {
+  const [x, y] = point;
   element.style.left = `${x}px`;
   element.style.top = `${y}px`;
 }
 
 /** Removes what a scene has added. Pictures stay, so that a change between scenes is visible. */
-function clearMap() {
+export function clearMap() {
   map.onCity = null;
   for (const city of Object.values(map.cities)) city.className = "city";
   byId("crowd").replaceChildren();
@@ -99,7 +109,7 @@ function clearMap() {
 }
 
 /** Shows a key of `PICTURE_WORDS` in a city; null is a city that nobody has asked. */
-function showPicture(city, picture) {
+export function showPicture(city, picture) {
   const element = map.cities[city];
   const name = city === PARIS ? "You, in Paris" : cityName(city);
   element.setAttribute("aria-label", `${name}: ${PICTURE_WORDS[picture] ?? "not asked yet"}`);
@@ -120,7 +130,7 @@ function showPicture(city, picture) {
 }
 
 /** Shows all cities at a time of the trial. A ring is the time for which a copy stays valid. */
-function showWorld(time) {
+export function showWorld(time) {
   showPicture(PARIS, pictureInParis(time));
   for (const city of CACHES) {
     const answer = answerAt(city, time);
@@ -133,18 +143,18 @@ function showWorld(time) {
 }
 
 /** Gives a class to these cities, and takes it from the others. */
-function markCities(className, cities) {
+export function markCities(className, cities) {
   for (const [city, element] of Object.entries(map.cities)) {
     element.classList.toggle(className, cities.includes(city));
   }
 }
 
-function cutPoint(city) {
+export function cutPoint(city) {
   return pointAlong(map.cables[city].points, CUT_PART);
 }
 
 /** Shows the cable of a city as cut; null mends it. */
-function showCut(cutCity) {
+export function showCut(cutCity) {
   map.cut = cutCity;
   for (const city of CACHES) map.cables[city].path.classList.toggle("cut", city === cutCity);
   markCities("lost", [cutCity]);
@@ -154,13 +164,13 @@ function showCut(cutCity) {
 }
 
 /** Shows the trail of a finger, or a hint that imitates one. */
-function showSwipe(points, { isHint = false } = {}) {
+export function showSwipe(points, { isHint = false } = {}) {
   byId("slash").setAttribute("d", pathThrough(points));
   byId("slash").classList.toggle("hint", isHint);
 }
 
 /** A question travels from a city to Paris, and the picture returns. A cut stops the question. */
-async function askParis(city, picture, duration) {
+export async function askParis(city, picture, duration) {
   if (city === map.cut) {
     await fly("question", city, { from: 1, to: CUT_PART, duration });
     return;

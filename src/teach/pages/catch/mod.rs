@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use maud::{DOCTYPE, PreEscaped, html};
 use serde_json::json;
 
+use edgelag_report::charts::LAND;
 use edgelag_report::{csp_hash, head};
 
-use crate::pages::common;
-use crate::pages::engine::{self, Engine};
+use crate::pages::engine::{Engine, data};
+use crate::pages::script;
 use crate::playground::lessons;
 
 /// `screens.css` is last, because it overrides the others.
@@ -22,54 +23,10 @@ const STYLE: &str = concat!(
     include_str!("screens.css"),
 );
 
-/// The files share one scope. A constant can use only the constants of earlier files.
-const SCRIPT: &str = concat!(
-    // What is true.
-    include_str!("cache.js"),
-    include_str!("trial.js"),
-    include_str!("formulas.js"),
-    include_str!("simulation.js"),
-    include_str!("systems.js"),
-    // How it is shown.
-    include_str!("geometry.js"),
-    include_str!("drawing.js"),
-    include_str!("stage.js"),
-    include_str!("slider.js"),
-    include_str!("motion.js"),
-    include_str!("projection.js"),
-    include_str!("map.js"),
-    include_str!("sprites.js"),
-    include_str!("chart.js"),
-    include_str!("readers.js"),
-    include_str!("systems-chart.js"),
-    include_str!("share.js"),
-    include_str!("links.js"),
-    // The story.
-    include_str!("scenes/ask.js"),
-    include_str!("scenes/draw.js"),
-    include_str!("scenes/class.js"),
-    include_str!("scenes/rain.js"),
-    include_str!("scenes/keep.js"),
-    include_str!("scenes/why.js"),
-    include_str!("scenes/cable.js"),
-    include_str!("scenes/choice.js"),
-    include_str!("scenes/mend.js"),
-    include_str!("scenes/you.js"),
-    include_str!("scenes/end.js"),
-    include_str!("main.js"),
-);
-
 /// The page. With the address of a playground, it links to that and to the lessons there. Without
 /// an engine, it has stored results and one cache rule.
 pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
-    let script = [
-        "\"use strict\";\n",
-        common::SCRIPT,
-        &common::globe_script(),
-        engine::SCRIPT,
-        SCRIPT,
-    ]
-    .concat();
+    let script = script::link("catch/main.js");
     let policy = content_security_policy(&script, engine);
     let links = links_as_json(playground, engine.is_some());
 
@@ -82,6 +39,7 @@ pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
                 (PreEscaped(include_str!("page.html")))
                 script #stored type="application/json" { (PreEscaped(include_str!("stored.json"))) }
                 script #links-out type="application/json" { (PreEscaped(links)) }
+                (data("land-outline", LAND))
                 script { (PreEscaped(script)) }
                 // After the script, so that the first scene does not wait for these megabytes.
                 @if let Some(engine) = engine { (engine.elements()) }

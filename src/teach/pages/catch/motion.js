@@ -1,6 +1,10 @@
 // Time on the screen. Whatever the player would have to wait for runs in `animate`, and can be
 // skipped. With reduced motion, each movement ends at once.
 
+import { byId } from "../common/dom.js";
+import { clamp, interpolate } from "./geometry.js";
+import { leadIfIdle } from "./stage.js";
+
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** A tab in the background gets no frames; it continues where it was. */
@@ -13,14 +17,14 @@ const motion = {
 };
 
 /** Ends all movements. Their promises never resolve, so the animation that awaits them ends too. */
-function stopMotion() {
+export function stopMotion() {
   motion.number += 1;
   endAnimation();
   for (const flying of document.querySelectorAll(".flying")) flying.remove();
 }
 
 /** Runs an asynchronous function that awaits movements, in place of the previous one. */
-async function animate(movements) {
+export async function animate(movements) {
   stopMotion();
   byId("skip").hidden = false;
   leadIfIdle(byId("skip"));
@@ -44,7 +48,7 @@ function skipAnimation() {
 }
 
 /** The button, Escape, and a tap on the picture all skip. */
-function listenForSkips() {
+export function listenForSkips() {
   byId("skip").addEventListener("click", skipAnimation);
   addEventListener("keydown", (event) => {
     if (event.key === "Escape") skipAnimation();
@@ -58,12 +62,12 @@ function listenForSkips() {
   byId("stage").addEventListener("click", skipInsteadOfTap, { capture: true });
 }
 
-function isMotionWanted() {
+export function isMotionWanted() {
   return !reducedMotion.matches && !motion.isSkipped;
 }
 
 /** Calls `step` with the seconds since the last frame, for as long as it returns true. */
-function eachFrame(step) {
+export function eachFrame(step) {
   const { number } = motion;
   let last = performance.now();
 
@@ -77,7 +81,7 @@ function eachFrame(step) {
 }
 
 /** Calls `show` in each frame with the seconds that have passed, and last with `duration`. */
-async function elapse(duration, show) {
+export async function elapse(duration, show) {
   if (isMotionWanted()) {
     let passed = 0;
     await new Promise((resolve) => {
@@ -96,7 +100,7 @@ async function elapse(duration, show) {
 }
 
 /** Calls `show` with values that move from `from` to exactly `to`, slowly at both ends. */
-async function glide(from, to, duration, show) {
+export async function glide(from, to, duration, show) {
   await elapse(duration, (passed) => {
     const part = passed / duration;
     const eased = part * part * (3 - 2 * part);
@@ -104,6 +108,6 @@ async function glide(from, to, duration, show) {
   });
 }
 
-function pause(duration) {
+export function pause(duration) {
   return elapse(duration, () => {});
 }

@@ -1,13 +1,19 @@
 // A thousand readers on the chart. Dogs lie on the floor and cats hang from the ceiling, so they
 // meet at the true line.
 
+import { READERS } from "./chart.js";
+import { randomNumbers } from "./formulas.js";
+import { interpolate } from "./geometry.js";
+import { isMotionWanted } from "./motion.js";
+import { simulation, timeOfReader } from "./simulation.js";
+
 /** How fast readers move: the distance to the seat shrinks by a factor of e this often a second. */
 const SEATING_RATE = 9;
 
 /** A reader who is closer to the seat, as a part of the chart's height, has arrived. */
 const SEATED_DISTANCE = 0.0005;
 
-class Readers {
+export class Readers {
   /** A column has the readers of the same few seconds. They fall in a random order. */
   constructor(chart, ttl) {
     this.chart = chart;
@@ -20,6 +26,7 @@ class Readers {
         column: Math.floor(number / chart.rows),
         time: timeOfReader(number),
         order: random(),
+        answer: null,
         // The present height and that of the seat; null before the reader has landed.
         share: null,
         target: null,

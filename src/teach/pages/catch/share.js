@@ -1,9 +1,13 @@
 // Sends the player's drawing as a link. The page has no server, so the link contains the drawing.
 
+import { byId, h } from "../common/dom.js";
+import { codeOf } from "./drawing.js";
+import { player } from "./stage.js";
+
 /** A file has no host name. */
 const LOCAL_HOSTS = ["", "localhost", "127.0.0.1", "[::1]"];
 
-async function sendDrawing() {
+export async function sendDrawing() {
   const [page] = location.href.split(/[?#]/);
   const link = `${page}#change/${codeOf(player.drawing)}`;
   showLinkField(link);

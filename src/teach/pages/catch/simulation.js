@@ -1,8 +1,15 @@
 // The thousand readers as the engine simulates them. It loads behind the first scene. Until it has
 // answered, and in a page without an engine, the rule in cache.js answers.
 
+import { createEngine, engineParts } from "../engine/engine.js";
+import { READERS } from "./chart.js";
+import { SPAN } from "./drawing.js";
+import { answerToReader } from "./formulas.js";
+import { player } from "./stage.js";
+import { MINUTE, PARIS, TOKYO } from "./trial.js";
+
 /** Seconds after the change at which a reader looks. */
-function timeOfReader(number) {
+export function timeOfReader(number) {
   return ((number + 0.5) / READERS) * SPAN;
 }
 
@@ -29,7 +36,7 @@ function answerOfEngine([version, latency]) {
   };
 }
 
-const simulation = {
+export const simulation = {
   engine: null,
   /** By TTL, the answer to each reader. */
   answers: new Map(),

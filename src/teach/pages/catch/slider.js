@@ -1,11 +1,16 @@
 // The slider for the time to live, with its label and the goals that the player can meet with it.
 
+import { byId, h } from "../common/dom.js";
+import { counted } from "../common/format.js";
+import { TTLS } from "./formulas.js";
+import { glyph, lead, player } from "./stage.js";
+
 /**
  * Adds the slider to the page, and calls `show` with the TTL now and after each move.
  *
  * Each goal is `{ words, isMetBy(ttl) }`. The button `next` stands out when all are met.
  */
-function addTtlSlider(goals, show) {
+export function addTtlSlider(goals, show) {
   const label = h("label", { for: "ttl" });
   const goalList = h("ul", { id: "goals", "aria-label": "Goals" });
   const slider = h("input", {

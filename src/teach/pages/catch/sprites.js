@@ -1,5 +1,7 @@
 // The pictures of the thousand readers. They are simpler than the glyphs, because they are small.
 
+import { h } from "../common/dom.js";
+
 /** The paths are in a square of this size. */
 const SHAPE_SIZE = 24;
 
@@ -44,7 +46,7 @@ const SHAPES = {
 const INK_NAMES = ["sea", "ink", "soft", "rule", "cat", "dog", "dog-ears", "dark"];
 
 /** The colours of the style sheet in the present scheme. A canvas has no `light-dark()`. */
-function resolveInks() {
+export function resolveInks() {
   const probe = h("i");
   document.body.append(probe);
 
@@ -58,7 +60,7 @@ function resolveInks() {
 }
 
 /** A canvas of `size` device pixels for each of the shapes. */
-function paintSprites(size, inks) {
+export function paintSprites(size, inks) {
   const sprites = {};
   for (const [name, parts] of Object.entries(SHAPES)) {
     sprites[name] = h("canvas", { width: size, height: size });

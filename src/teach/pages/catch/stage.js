@@ -1,7 +1,11 @@
 // What all scenes have: two lines of words, buttons, and the choices of the player.
 
+import { byId, h, s } from "../common/dom.js";
+import { go } from "./main.js";
+import { MINUTE } from "./trial.js";
+
 /** What the player takes from scene to scene. */
-const player = {
+export const player = {
   ttl: MINUTE,
   drawing: null,
   /** The drawing in the link that the player has followed. */
@@ -11,7 +15,7 @@ const player = {
   usesKeys: false,
 };
 
-function watchInputDevice() {
+export function watchInputDevice() {
   for (const type of ["keydown", "pointerdown"]) {
     const remember = () => {
       player.usesKeys = type === "keydown";
@@ -20,52 +24,48 @@ function watchInputDevice() {
   }
 }
 
-function byId(id) {
-  return document.getElementById(id);
-}
-
 /** The size of the page's text, in pixels. */
-function remInPixels() {
+export function remInPixels() {
   return parseFloat(getComputedStyle(document.documentElement).fontSize);
 }
 
 /** One of the symbols in glyphs.html. */
-function glyph(name) {
+export function glyph(name) {
   const symbol = s("use", { href: `#glyph-${name}` });
   return s("svg", { viewBox: "0 0 100 100", "aria-hidden": "true" }, symbol);
 }
 
-function say(headline, ...below) {
+export function say(headline, ...below) {
   // Screen readers would repeat a headline that is set again.
   if (byId("say").textContent !== headline) byId("say").textContent = headline;
   byId("sub").replaceChildren(...below);
 }
 
 /** Moves the focus along with the story. A pointer needs no focus ring. */
-function lead(element) {
+export function lead(element) {
   if (player.usesKeys) element?.focus();
 }
 
 /** Like `lead`, unless the player has the focus somewhere else. */
-function leadIfIdle(element) {
+export function leadIfIdle(element) {
   if (document.activeElement === document.body) lead(element);
 }
 
-function button(id, label, onclick) {
+export function button(id, label, onclick) {
   return h("button", { class: "act", id, onclick }, label);
 }
 
-function quietButton(id, label, onclick) {
+export function quietButton(id, label, onclick) {
   return h("button", { class: "act quiet", id, onclick }, label);
 }
 
 /** The button that leads to another scene. */
-function nextButton(label, scene) {
+export function nextButton(label, scene) {
   return button("next", label, () => go(scene));
 }
 
 /** Replaces the buttons. */
-function offer(...buttons) {
+export function offer(...buttons) {
   byId("acts").replaceChildren(...buttons);
   leadIfIdle(buttons[0]);
 }

@@ -1,5 +1,11 @@
 // The last chart: waiting against old answers, for the player's store and for real systems.
 
+import { byId, s, textWidth } from "../common/dom.js";
+import { boxAround, boxesOverlap, clamp, interpolate, pathThrough } from "./geometry.js";
+import { remInPixels } from "./stage.js";
+import { FEW_SYSTEMS, SYSTEMS, costInWords, systemLike, yourStore } from "./systems.js";
+import { STORED } from "./trial.js";
+
 /** The distance between two ticks. */
 const MS_STEP = 50;
 const STALE_STEP = 0.2;
@@ -47,7 +53,7 @@ function ticksUpTo(most, step) {
 }
 
 /** The chart with the player's store at this TTL. A tap on a system calls `onSystem` with it. */
-function systemsChart(ttl, onSystem) {
+export function systemsChart(ttl, onSystem) {
   const scales = new SystemScales();
   const yourPoint = scales.pointOf(yourStore(ttl));
   const allYourPoints = STORED.yours.map((store) => scales.pointOf(store));
@@ -125,7 +131,8 @@ function pathLegend({ right, top, rem, fontSize }) {
   ];
 }
 
-function yourMark([x, y], label) {
+function yourMark(point, label) {
+  const [x, y] = point;
   const size = 1.5 * YOUR_RADIUS;
   const dog = { href: "#glyph-dog", x: x - size / 2, y: y - size / 2, width: size, height: size };
   return s(
@@ -137,7 +144,8 @@ function yourMark([x, y], label) {
   );
 }
 
-function systemMark(system, [x, y], label, onSystem) {
+function systemMark(system, center, label, onSystem) {
+  const [x, y] = center;
   const attributes = {
     class: "system",
     id: system.preset,

@@ -1,5 +1,7 @@
 // Models of real systems, and which of them is like the player's store.
 
+import { STORED } from "./trial.js";
+
 /**
  * The presets on the last chart; earlier ones get their names first where room is short.
  * etcd-serializable and cosmos-strong are left out, because they would lie on others.
@@ -32,14 +34,14 @@ const SYSTEM_WORDS = {
  * Each has `ms`, the mean latency of reads, and `stale`, the share of old answers. `ttl` is null
  * unless the system is a cache whose copies only expire.
  */
-const SYSTEMS = Object.entries(SYSTEM_WORDS).map(([preset, words]) => ({
+export const SYSTEMS = Object.entries(SYSTEM_WORDS).map(([preset, words]) => ({
   preset,
   ...words,
   ...STORED.systems[preset],
 }));
 
 /** On a narrow chart, only these have room for their names. */
-const FEW_SYSTEMS = [
+export const FEW_SYSTEMS = [
   "workers-kv",
   "corrosion",
   "etcd",
@@ -49,7 +51,7 @@ const FEW_SYSTEMS = [
   "tao",
 ];
 
-function yourStore(ttl) {
+export function yourStore(ttl) {
   return STORED.yours.find((store) => store.ttl === ttl);
 }
 
@@ -57,7 +59,7 @@ function yourStore(ttl) {
  * The system that keeps copies as the player's store does, and for as long; undefined if none does.
  * A near point on the chart is not enough: very different systems can have the same two figures.
  */
-function systemLike(ttl) {
+export function systemLike(ttl) {
   return SYSTEMS.find((system) => system.ttl === ttl);
 }
 
@@ -65,7 +67,7 @@ function systemLike(ttl) {
 const NEAR = { ms: 8, stale: 0.04 };
 
 /** A system of another kind that every chart shows near the player's store; or undefined. */
-function systemNear(ttl) {
+export function systemNear(ttl) {
   const yours = yourStore(ttl);
   const others = SYSTEMS.filter((system) => system.ttl === null);
   return others.find(
@@ -76,7 +78,7 @@ function systemNear(ttl) {
   );
 }
 
-function costInWords({ ms, stale }) {
+export function costInWords({ ms, stale }) {
   const wait = `${Math.round(ms)}\u00a0ms`;
   const old = `${Math.round(100 * stale)}\u00a0%`;
   return `${old} of answers are old, and readers wait ${wait} on average.`;

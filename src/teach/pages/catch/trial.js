@@ -1,20 +1,22 @@
 // The world of the maps: one trial of the engine, at any time, with the reads and the cut of the
 // player. Times are seconds after the change.
 
+import { CityCache } from "./cache.js";
+
 /** Results of the engine. tests/it/game/stored.rs writes them. */
-const STORED = JSON.parse(document.getElementById("stored").textContent);
+export const STORED = JSON.parse(document.getElementById("stored").textContent);
 
 /** The time to live in the trial, in seconds. */
-const MINUTE = 60;
+export const MINUTE = 60;
 
 /** How long a cable stays cut, from the change on, in seconds. */
-const CUT_SECONDS = 10;
+export const CUT_SECONDS = 10;
 
-const PARIS = "CDG";
-const TOKYO = "NRT";
+export const PARIS = "CDG";
+export const TOKYO = "NRT";
 
 /** `bend` curves the city's cable around other cities: a part of its length, clockwise. */
-const PLACES = {
+export const PLACES = {
   CDG: { name: "Paris", longitude: 2.35, latitude: 48.9 },
   JFK: { name: "New York", longitude: -74, latitude: 40.7, bend: 0.04 },
   SFO: { name: "San Francisco", longitude: -122.4, latitude: 37.8, bend: -0.47 },
@@ -28,9 +30,9 @@ const PLACES = {
 };
 
 /** The cities with a cache. Each asks Paris directly, so a city also names its cable. */
-const CACHES = Object.keys(PLACES).filter((city) => city !== PARIS);
+export const CACHES = Object.keys(PLACES).filter((city) => city !== PARIS);
 
-function cityName(city) {
+export function cityName(city) {
   return PLACES[city].name;
 }
 
@@ -48,12 +50,12 @@ function answersUntil(city, time, asked = []) {
 }
 
 /** The latest answer of a city: what its people see. */
-function answerAt(city, time, asked = []) {
+export function answerAt(city, time, asked = []) {
   return answersUntil(city, time, asked).at(-1);
 }
 
 /** Seconds until the copy behind an answer expires. */
-function secondsLeft({ copy }, time) {
+export function secondsLeft({ copy }, time) {
   return Math.max(0, copy.storedAt + MINUTE - time);
 }
 
@@ -76,12 +78,12 @@ function isDuringCut(time) {
 }
 
 /** The first answer of a city at or after `time`, in the scenes with a cut. */
-function nextAnswer(city, outage, time) {
+export function nextAnswer(city, outage, time) {
   return answersWithCut(city, outage).find((answer) => answer.time >= time);
 }
 
 /** How many reads of all cities got each picture, from the cut until `time`. */
-function countAnswers(outage, time = CUT_SECONDS) {
+export function countAnswers(outage, time = CUT_SECONDS) {
   const counts = { dog: 0, cat: 0, none: 0 };
   for (const city of CACHES) {
     for (const answer of answersWithCut(city, outage)) {

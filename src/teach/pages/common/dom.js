@@ -2,6 +2,16 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 
+/** @returns {any} The type of the element depends on the page. */
+export function byId(id) {
+  return document.getElementById(id);
+}
+
+export function dropFocus() {
+  if (document.activeElement instanceof HTMLElement || document.activeElement instanceof SVGElement)
+    document.activeElement.blur();
+}
+
 function isLeftOut(value) {
   return value === null || value === undefined || value === false;
 }
@@ -10,7 +20,7 @@ function isLeftOut(value) {
  * Sets attributes and appends children; those that are null, undefined or false are left out. An
  * attribute such as `onclick` adds a listener.
  */
-function fill(element, attributes, children) {
+export function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (isLeftOut(value)) continue;
     if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
@@ -22,24 +32,24 @@ function fill(element, attributes, children) {
 }
 
 /** An HTML element. */
-function h(name, attributes = {}, ...children) {
+export function h(name, attributes = {}, ...children) {
   return fill(document.createElement(name), attributes, children);
 }
 
 /** An SVG element. */
-function s(name, attributes = {}, ...children) {
+export function s(name, attributes = {}, ...children) {
   return fill(document.createElementNS(SVG, name), attributes, children);
 }
 
 /** A name from the scenario, isolated from the surrounding text direction. */
-function bdi(text) {
+export function bdi(text) {
   return h("bdi", {}, text);
 }
 
 const pen = document.createElement("canvas").getContext("2d");
 
 /** The width of a text in charts, in pixels. */
-function textWidth(text, size = 12, bold = false) {
+export function textWidth(text, size = 12, bold = false) {
   pen.font = `${bold ? "600 " : ""}${size}px system-ui, sans-serif`;
   return pen.measureText(text).width;
 }

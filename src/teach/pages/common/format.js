@@ -8,7 +8,7 @@ function three(value) {
 }
 
 /** At most `decimals` decimals, without trailing zeros. */
-function trimmed(value, decimals) {
+export function trimmed(value, decimals) {
   const text = value.toFixed(decimals);
   return text.includes(".") ? text.replace(/0+$/, "").replace(/\.$/, "") : text;
 }
@@ -19,7 +19,7 @@ function small(value) {
 }
 
 /** Seconds in the best-fitting unit, such as 1.23 ms. */
-function seconds(value) {
+export function seconds(value) {
   const size = Math.abs(value);
   if (size === 0) return "0 s";
   if (size < 1e-3) return `${short(value * 1e6)} µs`;
@@ -31,19 +31,19 @@ function seconds(value) {
 }
 
 /** A plain number. */
-function short(value) {
+export function short(value) {
   if (value === 0) return "0";
   if (Math.abs(value) < 9.95e-5) return small(value);
   return Math.abs(value) < 1e-3 ? trimmed(value, 5) : three(value);
 }
 
 /** A count with its noun in the singular or plural. */
-function counted(count, one, many = `${one}s`) {
+export function counted(count, one, many = `${one}s`) {
   return `${count} ${count === 1 ? one : many}`;
 }
 
 /** Truncates a text to `most` characters. */
-function cut(text, most) {
+export function cut(text, most) {
   const characters = [...text];
   return characters.length <= most ? text : `${characters.slice(0, most - 1).join("")}…`;
 }

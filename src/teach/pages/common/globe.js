@@ -1,16 +1,18 @@
 // The projection of maps, the outline of the land, and great circles.
 
+import { byId } from "./dom.js";
+
 /** Radians in a degree. */
 const DEGREE = Math.PI / 180;
 /** A great circle is drawn as this many straight pieces. */
-const GREAT_CIRCLE_STEPS = 48;
+export const GREAT_CIRCLE_STEPS = 48;
 
 /**
  * Projects degrees to x and y (upwards). B. Šavrič, T. Patterson and B. Jenny, The Equal Earth map
  * projection, International Journal of Geographical Information Science 33(3), 2019, equations 9
  * to 11.
  */
-function equalEarth(longitude, latitude) {
+export function equalEarth(longitude, latitude) {
   const [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];
   const m = Math.sqrt(3) / 2;
 
@@ -25,8 +27,9 @@ function equalEarth(longitude, latitude) {
 }
 
 /** The outline of the land, as rings of [longitude, latitude]. */
-function landRings() {
-  return LAND.map((ring) => ring.map(([x, y]) => [x / 10, y / 10]));
+export function landRings() {
+  const tenths = JSON.parse(byId("land-outline").textContent);
+  return tenths.map((ring) => ring.map(([x, y]) => [x / 10, y / 10]));
 }
 
 /** The point of a place on the unit sphere. */
@@ -39,7 +42,7 @@ function sphereVector({ lon, lat }) {
  * The great circle between two places as [longitude, latitude], in pieces that end at the edge of
  * the map.
  */
-function greatCircle(from, to) {
+export function greatCircle(from, to) {
   const u = sphereVector(from);
   const v = sphereVector(to);
   const cosine = u[0] * v[0] + u[1] * v[1] + u[2] * v[2];

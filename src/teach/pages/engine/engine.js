@@ -4,7 +4,7 @@
  * What engines need: the `inputs` that scenarios can name and, in a page without a server, the
  * compiled `module`.
  */
-async function engineParts(inputs) {
+export async function engineParts(inputs) {
   const packed = document.getElementById("engine").textContent;
   if (!packed) return { inputs };
 
@@ -15,7 +15,7 @@ async function engineParts(inputs) {
 }
 
 /** An engine answers the requests of src/teach/playground/mod.rs, one after the other. */
-function createEngine(parts) {
+export function createEngine(parts) {
   return parts.module ? new WorkerEngine(parts) : new ServerEngine(parts);
 }
 

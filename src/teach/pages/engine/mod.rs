@@ -3,9 +3,6 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use maud::{Markup, PreEscaped, html};
 
-/// The script that asks an engine.
-pub(crate) const SCRIPT: &str = include_str!("engine.js");
-
 /// What simulates for a page.
 #[derive(Clone, Copy)]
 pub(crate) enum Engine<'a> {

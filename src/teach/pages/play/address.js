@@ -33,7 +33,7 @@ function fromBase64Url(text) {
 }
 
 /** The part of the address from `#` on. */
-async function addressOf({ name, text }, library) {
+export async function addressOf({ name, text }, library) {
   // `encodeURIComponent` leaves the character that ends the name.
   const start = `#${encodeURIComponent(name).replaceAll("~", "%7E")}`;
   if (library.get(name)?.text === text) return start;
@@ -44,7 +44,7 @@ async function addressOf({ name, text }, library) {
 }
 
 /** The scenario of an address; null if it has none, or is damaged. */
-async function scenarioAt(address, library) {
+export async function scenarioAt(address, library) {
   const [scenario] = address.slice(1).split("&");
   const [encodedName, data] = scenario.split("~");
 

@@ -1,8 +1,12 @@
 // The answer and the charts of the latest run. The engine words and draws them, as for the report
 // of `edgelag run`; nothing here computes or formats a figure.
 
+import { byId, h } from "../common/dom.js";
+import { counted, seconds } from "../common/format.js";
+import { nameOfControl, presentChoice } from "./controls.js";
+
 /** Fills an element with a part of the report, in which the engine has escaped all names. */
-function showExcerpt(element, html) {
+export function showExcerpt(element, html) {
   const folds = [...element.querySelectorAll("summary")];
   const wasOpen = new Map(folds.map((it) => [it.textContent, it.parentElement.open]));
   element.innerHTML = html;
@@ -39,7 +43,7 @@ function differingSettings(run, other) {
  * - `finished`;
  * - `failed`: errors stand in its place.
  */
-class AnswerView {
+export class AnswerView {
   /** The shown run. */
   run = null;
   /** The last finished run, and the one before it. */

@@ -1,6 +1,12 @@
 // The panel "All values": the answer and the charts of `edgelag run --vary` for one slider.
 
-class Comparison {
+import { h } from "../common/dom.js";
+import { counted, seconds } from "../common/format.js";
+import { showExcerpt } from "./answer.js";
+import { isSwitch, nameOfControl } from "./controls.js";
+import { LONG_SECONDS, expectedSeconds } from "./runs.js";
+
+export class Comparison {
   /** The path of the slider that was moved or chosen last. */
   path = null;
   /** The run whose other settings the comparison has. */

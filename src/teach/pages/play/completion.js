@@ -1,5 +1,8 @@
 // Completion in the editor: keys of the present table, and values where the schema lists them.
 
+import { h } from "../common/dom.js";
+import { cut } from "../common/format.js";
+
 /** Most suggestions at once. */
 const MOST_SUGGESTIONS = 9;
 
@@ -114,7 +117,7 @@ function suggestions(all, typed) {
 }
 
 /** The list of suggestions below the cursor. */
-class Completion {
+export class Completion {
   context = null;
   /** The suggestions in the list, and the position of the selected one. */
   found = [];

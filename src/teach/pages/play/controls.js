@@ -1,19 +1,22 @@
 // Sliders and switches for the settings of the scenario. src/teach/playground/controls/ finds them.
 
+import { bdi, h } from "../common/dom.js";
+import { counted } from "../common/format.js";
+
 /** Further controls are shown on request, unless the scenario names those to show. */
 const FIRST_CONTROLS = 3;
 
 /** The value that a control has at present. */
-function presentChoice(control) {
+export function presentChoice(control) {
   return control.choices[control.at];
 }
 
-function isSwitch(control) {
+export function isSwitch(control) {
   return control.kind === "switch";
 }
 
 /** The label of a control, with its namespace, clients or fault if the label is not enough. */
-function nameOfControl(control, all) {
+export function nameOfControl(control, all) {
   const isAmbiguous = all.some((other) => other !== control && other.label === control.label);
   return isSwitch(control) || isAmbiguous ? `${control.label} "${control.owner}"` : control.label;
 }
@@ -87,7 +90,7 @@ class Slider {
   }
 }
 
-class Controls {
+export class Controls {
   /** By path, each `Slider` and `Switch`. */
   rows = new Map();
 

@@ -1,5 +1,7 @@
 // The editor: a transparent text field over a coloured copy of its text, and a copy with the errors.
 
+import { h } from "../common/dom.js";
+
 /** The parts of a line of TOML that have a colour, by their class. The first that matches counts. */
 const TOKEN_PATTERNS = {
   comment: /#.*/,
@@ -46,7 +48,7 @@ function lineNumberAt(text, position) {
   return text.slice(0, position).split("\n").length;
 }
 
-class Editor {
+export class Editor {
   /** Calls `onEdit(text)` after each edit by the user. */
   constructor(host, { onEdit }) {
     this.onEdit = onEdit;
@@ -113,7 +115,7 @@ class Editor {
 }
 
 /** The items of the list of errors. The link to a line of the text calls `goTo(place)`. */
-function errorList(errors, text, goTo) {
+export function errorList(errors, text, goTo) {
   return errors.map(({ message, label = "", help = [], place = null }) => {
     const item = h("li");
     if (place) {

@@ -1,8 +1,11 @@
 // The task of a lesson: a row of buttons for each setting, and the goals that follow them.
 
+import { h } from "../common/dom.js";
+import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
+
 const GOAL_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
 
-class LessonTask {
+export class LessonTask {
   /** The outcomes so far, by their choices as JSON. */
   outcomes = new Map();
   isRunning = false;

@@ -1,11 +1,16 @@
 // Lessons: a story, a prediction, the answer with its reason, and a task. The engine words all
 // results (src/teach/playground/lessons); this script lays them out.
 
+import { byId, h } from "../common/dom.js";
+import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
+import { LessonTask } from "./lesson_task.js";
+import { showPlayback } from "./playback.js";
+
 /** The key under which the browser stores the names of the solved lessons. */
 const SOLVED_KEY = "edgelag lessons";
 
 /** The names of the solved lessons. Browsers may refuse to store them. */
-function solvedLessons() {
+export function solvedLessons() {
   try {
     return new Set(JSON.parse(localStorage.getItem(SOLVED_KEY) ?? "[]"));
   } catch {
@@ -19,36 +24,6 @@ function markSolved(name) {
   } catch {
     // The lesson works without it.
   }
-}
-
-/** Keeps numbers and their units in one line. */
-function withUnbrokenUnits(text) {
-  return text.replace(/(\d) (%|(?:ms|s|min)\b)/g, "$1\u00a0$2");
-}
-
-/** The paragraphs of a text, which empty lines separate. */
-function paragraphs(text) {
-  const lines = text.trim().split(/\n\s*\n/);
-  return lines.map((line) => h("p", {}, withUnbrokenUnits(line.replace(/\s+/g, " "))));
-}
-
-/** A part of a lesson. A presentation shows one at a time. */
-function lessonPart(name, ...children) {
-  return h("section", { "data-part": name }, ...children);
-}
-
-/** A chart that the engine has drawn; nothing for `null`. */
-function lessonChart(drawing, { hasCaption = true } = {}) {
-  if (!drawing) return [];
-
-  const figure = h("figure");
-  // The engine escapes all texts in its drawings.
-  figure.innerHTML = drawing.svg;
-  if (hasCaption) {
-    const subtitle = h("span", { class: "fine" }, drawing.subtitle);
-    figure.prepend(h("figcaption", {}, h("b", {}, drawing.title), subtitle));
-  }
-  return [figure];
 }
 
 /** Raises each `^(x)`. An exponent may contain one more level of brackets. */
@@ -69,7 +44,7 @@ function lessonFormula({ expression, legend }) {
 }
 
 /** The page of the open lesson. It takes the place of the playground. */
-class Lessons {
+export class Lessons {
   /** The open lesson, as src/teach/playground/lessons/lesson.rs defines it; null if none is open. */
   lesson = null;
   isRevealed = false;

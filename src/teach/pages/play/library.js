@@ -1,7 +1,11 @@
 // The scenarios of the page: a few that are always in sight, and a dialog that finds any other.
 
+import { byId, h } from "../common/dom.js";
+import { counted } from "../common/format.js";
+import { solvedLessons } from "./lessons.js";
+
 /** An entry has `name`, `title` and `text`, and most have a sentence in `about`. */
-class Library {
+export class Library {
   /** The argument is the `Library` of src/teach/playground/library.rs. */
   constructor({ starters, lessons, examples, systems }) {
     this.starters = starters;
@@ -29,7 +33,7 @@ function matchesSearch(entry, group, words) {
   return words.every((word) => text.includes(word));
 }
 
-class Chooser {
+export class Chooser {
   /** Calls `onChoose(name)`. */
   constructor(library, { onChoose }) {
     this.library = library;

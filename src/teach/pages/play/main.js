@@ -1,8 +1,15 @@
 // Starts the playground.
 
-function byId(id) {
-  return document.getElementById(id);
-}
+import { byId } from "../common/dom.js";
+import { engineParts } from "../engine/engine.js";
+import { scenarioAt } from "./address.js";
+import { Completion } from "./completion.js";
+import { unpackAll } from "./embedded.js";
+import { Library } from "./library.js";
+import { Playground } from "./playground.js";
+import { PRESENT } from "./presentation.js";
+import { addSharing } from "./sharing.js";
+import { themeButton } from "./theme.js";
 
 /** The scenario to open: that of the address, that of the command, or the first one of the page. */
 async function firstScenario(library, given, isPresented) {

@@ -3,13 +3,13 @@
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
 
+use edgelag_report::charts::LAND;
 use edgelag_report::{Excerpt, THEME, csp_hash, head};
 use edgelag_scenario::SCHEMA;
 
 use super::embedded::embedded;
-use crate::pages::common;
-use crate::pages::engine::{self, Engine, data};
-use crate::pages::playback::{PLAYBACK_STYLE, playback_script};
+use crate::pages::engine::{Engine, data};
+use crate::pages::script;
 use crate::playground::{ScenarioText, library};
 
 const STYLE: &str = concat!(
@@ -18,35 +18,13 @@ const STYLE: &str = concat!(
     include_str!("editor.css"),
     include_str!("lessons.css"),
     include_str!("presentation.css"),
-);
-
-/// The scripts share one scope. Only the last one does anything when it loads.
-const SCRIPT: &str = concat!(
-    include_str!("embedded.js"),
-    include_str!("theme.js"),
-    include_str!("address.js"),
-    include_str!("library.js"),
-    include_str!("runs.js"),
-    include_str!("editor.js"),
-    include_str!("completion.js"),
-    include_str!("controls.js"),
-    include_str!("answer.js"),
-    include_str!("comparison.js"),
-    include_str!("playback.js"),
-    include_str!("panels.js"),
-    include_str!("lesson_task.js"),
-    include_str!("lessons.js"),
-    include_str!("presentation.js"),
-    include_str!("sharing.js"),
-    include_str!("playground.js"),
-    include_str!("main.js"),
+    include_str!("../playback/world.css"),
 );
 
 /// The page. It opens with the scenario `start`, or else with the first one of the library.
 pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
-    let scripts = [&playback_script(), common::SCRIPT, engine::SCRIPT, SCRIPT].concat();
-    let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
-    let style = [THEME, &Excerpt::style_sheet(), STYLE, PLAYBACK_STYLE].concat();
+    let script = script::link("play/main.js");
+    let style = [THEME, &Excerpt::style_sheet(), STYLE].concat();
 
     let (compiled, sources) = engine.permissions();
     let policy = format!(
@@ -67,7 +45,8 @@ pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
                 (embedded("library.json", json(&library()).as_bytes()))
                 (embedded("schema.json", SCHEMA.as_bytes()))
                 (engine.elements())
-                script { (PreEscaped(script)) }
+                (data("land-outline", LAND))
+                script type="module" { (PreEscaped(script)) }
             }
         }
     };

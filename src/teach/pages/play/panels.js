@@ -1,6 +1,8 @@
 // The panels below the answer. One is open at a time, and costly ones are only drawn then.
 
-class Panels {
+import { byId } from "../common/dom.js";
+
+export class Panels {
   /** The id of the open panel. */
   selected = null;
   /** The finished run of the present scenario; null while there is none. */

@@ -1,7 +1,10 @@
 // The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
 
+import { h } from "../common/dom.js";
+import { createWorld } from "../playback/world.js";
+
 /** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
-async function showPlayback(panel, run, ask, { hasFixes = true, subtitle } = {}) {
+export async function showPlayback(panel, run, ask, { hasFixes = true, subtitle = null } = {}) {
   const { name, text } = run.scenario;
   const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
   panel.replaceChildren(waiting);

@@ -1,9 +1,23 @@
 // The present scenario. Each change of it is checked and run, and all parts of the page follow.
 
+import { byId } from "../common/dom.js";
+import { createEngine } from "../engine/engine.js";
+import { addressOf, scenarioAt } from "./address.js";
+import { AnswerView } from "./answer.js";
+import { Comparison } from "./comparison.js";
+import { Controls } from "./controls.js";
+import { Editor, errorList } from "./editor.js";
+import { Lessons } from "./lessons.js";
+import { Chooser } from "./library.js";
+import { Panels } from "./panels.js";
+import { showPlayback } from "./playback.js";
+import { Presentation } from "./presentation.js";
+import { LONG_SECONDS, Runs } from "./runs.js";
+
 /** The text is checked after a pause of this many milliseconds in the typing. */
 const TYPING_PAUSE = 200;
 
-class Playground {
+export class Playground {
   /** The `name` and `text` of the present scenario, which may be invalid. */
   scenario = null;
   /** The position of a control that the scenario does not have yet. */

@@ -1,15 +1,17 @@
 // A lesson for a projector: large type, and one of its parts at a time.
 
+import { byId, dropFocus } from "../common/dom.js";
+
 /** The first step that shows the answer. It follows the story and the question. */
 const RESULT_STEP = 2;
 /** Marks a presentation in the address: `#05-what-a-ttl-costs&present=3`. */
-const PRESENT = "&present";
+export const PRESENT = "&present";
 
 /** Presenters send these keys. */
 const PAGE_KEYS = { PageDown: 1, PageUp: -1 };
 const ARROW_KEYS = { ArrowRight: 1, ArrowLeft: -1 };
 
-class Presentation {
+export class Presentation {
   /** The position among the parts of the lesson; null outside a presentation. */
   step = null;
 
@@ -74,7 +76,7 @@ class Presentation {
     byId("position").textContent = `${this.step + 1} / ${this.lessons.parts.length}`;
 
     // Arrow keys must not reach a control that is no longer visible.
-    document.activeElement?.blur();
+    dropFocus();
     // The space bar plays.
     if (name === "world") host.querySelector(".play")?.focus();
 

@@ -7,15 +7,15 @@ const OPERATIONS_PER_SECOND = 5e5;
 /** A shorter run needs no first round. */
 const SHORT_SECONDS = 1;
 /** A longer first round starts only on request. */
-const LONG_SECONDS = 10;
+export const LONG_SECONDS = 10;
 /** This many finished runs are kept, so that a slider can return to them at once. */
 const KEPT_RUNS = 30;
 
-const REPORT = "report.html";
-const SUMMARY = "summary.csv";
+export const REPORT = "report.html";
+export const SUMMARY = "summary.csv";
 
 /** The expected time for some trials of a checked scenario. */
-function expectedSeconds(checked, trials = checked.trials) {
+export function expectedSeconds(checked, trials = checked.trials) {
   return (checked.operations * trials) / OPERATIONS_PER_SECOND;
 }
 
@@ -29,7 +29,7 @@ function firstTrials(checked) {
  * A scenario here is `{ name, text, checked }`. A run is the engine's answer, with its `scenario`,
  * its `trials`, and `isFinal` if those are all.
  */
-class Runs {
+export class Runs {
   /** The scenario whose results are still missing. */
   wanted = null;
   isRunning = false;

@@ -1,9 +1,12 @@
 // The buttons that take a result elsewhere: the link, and the downloads.
 
+import { byId, h } from "../common/dom.js";
+import { REPORT, SUMMARY } from "./runs.js";
+
 /** How long the page says that the link was copied, in milliseconds. */
 const COPIED_NOTICE = 6000;
 
-function addSharing(playground) {
+export function addSharing(playground) {
   byId("share").addEventListener("click", async () => {
     await playground.saveAddress();
     byId("shared").textContent = copyLink();

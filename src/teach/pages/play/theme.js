@@ -1,6 +1,6 @@
 // The button that switches between light and dark colours. Until it is used, the system decides.
 
-function themeButton() {
+export function themeButton() {
   const button = document.getElementById("theme");
   const { dataset } = document.documentElement;
   const darkSystem = matchMedia("(prefers-color-scheme: dark)");

@@ -1,23 +1,25 @@
 // Helpers that the map and the strip share.
 
-/** Narrower pictures have smaller stores, shorter names and fewer ticks. */
-const NARROW_WIDTH = 560;
+import { h, s, textWidth } from "../common/dom.js";
 
-function clamp(value, low, high) {
+/** Narrower pictures have smaller stores, shorter names and fewer ticks. */
+export const NARROW_WIDTH = 560;
+
+export function clamp(value, low, high) {
   return Math.min(Math.max(value, low), high);
 }
 
 /** The SVG transform that moves the origin to a point. */
-function translation(x, y) {
+export function translation(x, y) {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
 
-function avoidsMotion() {
+export function avoidsMotion() {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
 /** Truncates a text to a width and marks the cut with an ellipsis. */
-function fitted(text, width) {
+export function fitted(text, width) {
   if (textWidth(text) <= width) return text;
 
   const characters = [...text];
@@ -28,12 +30,12 @@ function fitted(text, width) {
 }
 
 /** An icon, which is drawn around the origin, and its meaning. */
-function legendItem(icon, text) {
+export function legendItem(icon, text) {
   return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
 }
 
 /** An axis label centred at x, shifted if it would leave the picture. */
-function tickText(label, x, y, width) {
+export function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;
   const centre = Math.max(Math.min(x, width - half), half);
   return s("text", { class: "tick middle", x: centre, y }, label);
@@ -43,7 +45,7 @@ function tickText(label, x, y, width) {
  * Calls `draw` with the width of an element, now and after each change. The width is in units of a
  * sixteenth of the page's text size, so pictures grow with the text.
  */
-function onWidth(element, draw) {
+export function onWidth(element, draw) {
   let last = 0;
   const look = () => {
     const zoom = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;

@@ -1,5 +1,9 @@
 // Messages on their way across the map.
 
+import { s } from "../common/dom.js";
+import { clamp, translation } from "./drawing.js";
+import { STORE_SHAPES, fittedSize } from "./live_map.js";
+
 /** Signs of messages without a value, around the origin. */
 const MESSAGE_SIGNS = {
   request: "M-3.2 0A3.2 3.2 0 1 1 3.2 0A3.2 3.2 0 1 1 -3.2 0Z",
@@ -72,7 +76,7 @@ function messageClasses(message, look, selectedRequest) {
   return classes.join(" ");
 }
 
-class Flights {
+export class Flights {
   /** `isStill` draws messages in the middle of their way. */
   constructor(map, replay, { isStill }) {
     this.map = map;

@@ -1,7 +1,14 @@
 // The map of a recording: replicas and caches with the versions that they hold.
 
+import { fill, s } from "../common/dom.js";
+import { seconds } from "../common/format.js";
+import { GREAT_CIRCLE_STEPS, greatCircle } from "../common/globe.js";
+import { NARROW_WIDTH, clamp } from "./drawing.js";
+import { WorldMap } from "./map.js";
+import { STORE_NAMES, versionName } from "./moments.js";
+
 /** The outlines of stores, around the origin. */
-const STORE_SHAPES = {
+export const STORE_SHAPES = {
   replica: (r) => `M${-r} ${-r}H${r}V${r}H${-r}Z`,
   upper: (r) => {
     const tip = 1.2 * r;
@@ -22,7 +29,7 @@ const MOST_SPACIOUS_PLACES = 8;
 const MOST_SEPARATION_ROUNDS = 200;
 
 /** The text size at which a version fits into a shape. */
-function fittedSize(version, radius) {
+export function fittedSize(version, radius) {
   return (radius * Math.min(1, 2.4 / version.length)).toFixed(1);
 }
 
@@ -90,7 +97,10 @@ function heldText(group, { look, version, age, expiresIn, copies = 0 }) {
   return `${text}, expired`;
 }
 
-class LiveMap extends WorldMap {
+export class LiveMap extends WorldMap {
+  /** Called after each drawing. */
+  onDrawn = null;
+
   constructor(host, replay, actions) {
     super(host, replay.places, {
       label: "Map of the replicas and caches, with the versions that they hold",

@@ -1,5 +1,10 @@
 // A map of locations over an outline of the continents, with their names.
 
+import { fill, s, textWidth } from "../common/dom.js";
+import { cut } from "../common/format.js";
+import { equalEarth, landRings } from "../common/globe.js";
+import { clamp, onWidth, translation } from "./drawing.js";
+
 /** The distance between rows of locations without coordinates. */
 const ROW_PITCH = 46;
 /** The size of names, as in world.css. */
@@ -67,7 +72,7 @@ function distanceTowards(direction, from, place) {
  * - `namesOf(place)`: its names, the preferred one first;
  * - `covered()`: the boxes in which no name may stand.
  */
-class WorldMap {
+export class WorldMap {
   /** The size of the picture, and the height of its part with the land. */
   width = 0;
   height = 0;
@@ -96,6 +101,17 @@ class WorldMap {
       this.width = width;
       this.draw();
     });
+  }
+
+  /** @abstract @returns {any} The drawing of a place. */
+  paint(_place) {}
+
+  /** @abstract @returns {any} The names that a place can be labeled with, the best first. */
+  namesOf(_place) {}
+
+  /** The boxes that labels must keep clear of. */
+  covered() {
+    return [];
   }
 
   /** Sets the height of the ground, and returns the function from degrees to the picture. */

@@ -1,7 +1,9 @@
 // The events of a recording in words, in order of time.
 
+import { seconds } from "../common/format.js";
+
 /** The names of stores in sentences. */
-const STORE_NAMES = {
+export const STORE_NAMES = {
   replica: "replica",
   upper: "upper cache",
   edge: "edge cache",
@@ -26,13 +28,13 @@ const REASONS = {
   past_read: "it asked for the state of an earlier time",
 };
 
-function versionName(version, isAbsent = false) {
+export function versionName(version, isAbsent = false) {
   if (isAbsent) return version === 0 ? "“not found”" : `version ${version} (“not found”)`;
   return version === 0 ? "the initial value" : `version ${version}`;
 }
 
 /** `a`, `a and b`, `a, b and c`; long lists are shortened. */
-function joined(names) {
+export function joined(names) {
   const unique = [...new Set(names)];
   if (unique.length > 4) return `${unique.length} locations`;
   if (unique.length < 2) return unique.join("");
@@ -52,7 +54,7 @@ function roundedTime(time) {
 }
 
 /** What a client receives, and why it is stale. */
-function answerText(replay, read) {
+export function answerText(replay, read) {
   const reader =
     replay.recording.locations[read.location].city ?? clientName(replay, read.location);
   const answer = `${reader} reads ${versionName(read.version, read.is_absent)}`;
@@ -282,7 +284,7 @@ function endOf(moments, operation) {
 }
 
 /** The few events that explain the featured operation, in order of time. */
-function keyMoments(replay) {
+export function keyMoments(replay) {
   const { featured } = replay;
   if (!featured) return [];
 
@@ -309,6 +311,6 @@ function allMoments(replay) {
 }
 
 /** The events within the time of the recording. */
-function momentsOf(replay) {
+export function momentsOf(replay) {
   return allMoments(replay).filter(({ at }) => at >= replay.from && at < replay.until);
 }

@@ -1,5 +1,9 @@
 // Notes near the places where clients read and write, such as "reads old v3".
 
+import { s, textWidth } from "../common/dom.js";
+import { NARROW_WIDTH, clamp, translation } from "./drawing.js";
+import { countAt } from "./replay.js";
+
 /** The size of a usual note, with a margin. */
 const NOTE_SIZE = { w: 100, h: 24 };
 /** How long a note stays, in seconds of playback. */
@@ -79,7 +83,7 @@ function noteCentres(map, replay) {
   return centres;
 }
 
-class Notes {
+export class Notes {
   /** `isStill` leaves out ripples. Calls `choose(read)` on a click on the note of a stale read. */
   constructor(map, replay, moments, { isStill, choose }) {
     this.map = map;

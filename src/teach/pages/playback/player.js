@@ -1,6 +1,8 @@
 // Plays a recording from its present time to its end.
 
-class Player {
+import { avoidsMotion } from "./drawing.js";
+
+export class Player {
   /**
    * `playback` has the present `time`, `show(time)`, `atEnd()`, and `nextTime()` for the
    * time of the next event.

@@ -1,5 +1,9 @@
 // The present moment in words: on the map, below it, and for screen readers.
 
+import { h } from "../common/dom.js";
+import { joined, keyMoments, versionName } from "./moments.js";
+import { NANOSECOND, countWhile } from "./replay.js";
+
 /** Events in the list. */
 const LISTED_MOMENTS = 12;
 /** The most important events. They replace others in the caption. */
@@ -40,7 +44,7 @@ function readableMoments(moments) {
   return shown;
 }
 
-class Present {
+export class Present {
   /**
    * Calls `choose(read)` for the explanation of a stale read, and `seek(time)` on a click on an
    * event.

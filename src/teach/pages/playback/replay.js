@@ -3,14 +3,14 @@
 // are in seconds since the trial's start.
 
 /** The resolution of recorded times. */
-const NANOSECOND = 1e-9;
+export const NANOSECOND = 1e-9;
 
 function secondsOf(nanos) {
   return nanos === null ? null : nanos / 1e9;
 }
 
 /** The number of operations at a location. */
-function countAt(operations, location) {
+export function countAt(operations, location) {
   return operations.filter((operation) => operation.location === location).length;
 }
 
@@ -18,7 +18,7 @@ function countAt(operations, location) {
  * The number of items at the start for which `isBefore` is true; it must be false for all later
  * ones.
  */
-function countWhile(items, isBefore) {
+export function countWhile(items, isBefore) {
   let low = 0;
   let high = items.length;
   while (low < high) {
@@ -48,7 +48,7 @@ function timedEntry(entry) {
   };
 }
 
-class Replay {
+export class Replay {
   constructor(recording) {
     this.recording = recording;
     this.from = secondsOf(recording.from_ns);

@@ -1,6 +1,21 @@
 // The whole recording at a glance: a row for each replica and cache, coloured by whether its
 // version was the newest.
 
+import { fill, s } from "../common/dom.js";
+import { trimmed } from "../common/format.js";
+import {
+  NARROW_WIDTH,
+  clamp,
+  fitted,
+  legendItem,
+  onWidth,
+  tickText,
+  translation,
+} from "./drawing.js";
+import { STORE_SHAPES } from "./live_map.js";
+import { STORE_NAMES, answerText } from "./moments.js";
+import { countAt } from "./replay.js";
+
 const ROW_HEIGHT = 31;
 const BAR_HEIGHT = 13;
 /** The middle of the marks in a row. They stand below the bars, so that they cover no version. */
@@ -61,7 +76,7 @@ function markName({ kind, failure, behind }) {
 }
 
 /** An item of the legend for each kind of mark that the recording has. */
-function markLegend(replay) {
+export function markLegend(replay) {
   const marks = new Map();
   for (const operation of replay.operations) {
     const name = markName(operation);
@@ -73,7 +88,7 @@ function markLegend(replay) {
   return [...marks].map(([name, mark]) => legendItem(mark, name));
 }
 
-class Strip {
+export class Strip {
   /**
    * Calls `seek(time)` while the pointer is down, `choose(read)` on a click on a stale read, and
    * `align(share)` with the width of the names before the time axis.

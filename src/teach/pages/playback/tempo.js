@@ -2,12 +2,14 @@
 // values for minutes, so by default time slows down while something happens and hurries through
 // quiet periods.
 
+import { countWhile } from "./replay.js";
+
 /** The longest playback at the default speed, in seconds. */
 const LONGEST_PLAYBACK = 50;
 /** The longest playback before the write that the featured read misses, in seconds. */
 const LONGEST_LEAD = 2;
 /** Choices of a steady speed: simulated seconds per second, and their labels. */
-const STEADY_SPEEDS = [
+export const STEADY_SPEEDS = [
   { speed: 0.01, label: "10 ms" },
   { speed: 0.1, label: "100 ms" },
   { speed: 1, label: "1 s" },
@@ -47,7 +49,7 @@ function eventTimes(replay, pauses) {
 }
 
 /** A piecewise linear function from seconds of playback to simulated time. */
-class Tempo {
+export class Tempo {
   /** Each point has the seconds `played` and the simulated `time`; both never decrease. */
   constructor(points) {
     this.points = points;

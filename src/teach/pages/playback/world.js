@@ -1,5 +1,18 @@
 // A recording as a moving picture: `createWorld(element, recording, { onSelect })`.
 
+import { h, s } from "../common/dom.js";
+import { counted, seconds } from "../common/format.js";
+import { avoidsMotion, clamp, legendItem } from "./drawing.js";
+import { Flights } from "./flights.js";
+import { LiveMap, STORE_SHAPES } from "./live_map.js";
+import { STORE_NAMES, momentsOf, versionName } from "./moments.js";
+import { Notes } from "./notes.js";
+import { Player } from "./player.js";
+import { Present } from "./present.js";
+import { NANOSECOND, Replay } from "./replay.js";
+import { Strip, markLegend } from "./strip.js";
+import { STEADY_SPEEDS, Tempo } from "./tempo.js";
+
 const SLIDER_STEPS = 1000;
 
 function controlButton({ look, text, label, onclick }) {
@@ -334,6 +347,6 @@ class LiveWorld {
  * what identifies it: `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null
  * when another stale read is shown. A `subtitle` replaces the line that counts the stale reads.
  */
-function createWorld(element, recording, { onSelect, subtitle } = {}) {
-  return new LiveWorld(element, recording, { onSelect, subtitle });
+export function createWorld(element, recording, options) {
+  return new LiveWorld(element, recording, options);
 }

@@ -329,7 +329,7 @@ fn merging_replicas_have_no_newest_version() {
 /// Each cause of stale reads has a sentence in the moving world.
 #[test]
 fn every_cause_is_explained() {
-    let script = edgelag_teach::playback_script();
+    let script = include_str!("../../pages/playback/moments.js");
     let has_sentence = |cause: &Cause| script.contains(&format!("\n  {}: \"", cause.name()));
     assert_eq!(
         Cause::ALL.into_iter().find(|cause| !has_sentence(cause)),

@@ -123,7 +123,10 @@ export function valueIn({ status, headers, body }, kind, key) {
   const parsed = JSON.parse(body);
   if (kind === "bulk get") return parsed[key];
   // Two servers can compute `expiration` in different seconds.
-  return { keys: parsed.keys.map(({ expiration, ...listed }) => listed), cursor: parsed.cursor };
+  return {
+    keys: parsed.keys.map(({ expiration: _expiration, ...listed }) => listed),
+    cursor: parsed.cursor,
+  };
 }
 
 /**

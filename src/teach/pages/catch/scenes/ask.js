@@ -1,9 +1,16 @@
 // The first surprise: the player changes their picture, and Tokyo still has the old one.
 
+import { counted } from "../../common/format.js";
+import { go } from "../main.js";
+import { askParis, map, markCities, showPicture } from "../map.js";
+import { animate } from "../motion.js";
+import { lead, nextButton, offer, player, say } from "../stage.js";
+import { CACHES, PARIS, TOKYO, answerAt, cityName } from "../trial.js";
+
 /** The time of the player's first question, in seconds after the change. */
 const FIRST_QUESTION = 1;
 
-function playChange() {
+export function playChange() {
   showOnlyParis("cat");
   const invitation = player.friend ? "Your friend drew a curve. First, look." : "";
   say("This is your picture, in Paris.", invitation);
@@ -19,7 +26,7 @@ function showOnlyParis(picture) {
   showPicture(PARIS, picture);
 }
 
-function playAsk() {
+export function playAsk() {
   showOnlyParis("dog");
   say("Now you are a dog.", "What does Tokyo see? Tap it.");
   markCities("call", [TOKYO]);

@@ -2,8 +2,25 @@
 //
 // Cities ask Paris for every read here, so the cut is the only cause of an old answer.
 
+import { byId, h } from "../../common/dom.js";
+import { crossesLine } from "../geometry.js";
+import {
+  askParis,
+  cutPoint,
+  map,
+  markCities,
+  place,
+  showCut,
+  showPicture,
+  showSwipe,
+} from "../map.js";
+import { animate, pause } from "../motion.js";
+import { button, lead, offer, say } from "../stage.js";
+import { CACHES, PARIS, PLACES, TOKYO, cityName, nextAnswer } from "../trial.js";
+import { offerChoice } from "./choice.js";
+
 /** The city whose cable the hint crosses. */
-const SUGGESTED_CUT = TOKYO;
+export const SUGGESTED_CUT = TOKYO;
 
 /** From the middle of the hint to its ends, in pixels. */
 const HINT_REACH = { x: 12, y: 24 };
@@ -14,7 +31,7 @@ const TRAIL_POINTS = 12;
 /** Seconds on the screen for a second of the trial, while cities ask for the first time. */
 const ASKING_PACE = 0.6;
 
-function playCable(scene) {
+export function playCable(scene) {
   for (const city of Object.keys(PLACES)) showPicture(city, "cat");
   say("Now cities ask Paris every time.", "You are a cat again. Swipe across a cable to cut it.");
 

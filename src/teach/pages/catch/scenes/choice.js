@@ -2,7 +2,14 @@
 //
 // Both policies play the same reads, so neither looks better by luck.
 
-const POLICIES = {
+import { byId, h } from "../../common/dom.js";
+import { counted } from "../../common/format.js";
+import { map, markCities, place, showPicture } from "../map.js";
+import { animate, glide } from "../motion.js";
+import { glyph, nextButton, offer, player, quietButton, say } from "../stage.js";
+import { CACHES, CUT_SECONDS, PARIS, cityName, countAnswers, nextAnswer } from "../trial.js";
+
+export const POLICIES = {
   answer: { label: "Answer", picture: "cat", complaint: "“That is the old picture!”" },
   refuse: { label: "Refuse", picture: "none", complaint: "“It is down!”" },
 };
@@ -15,7 +22,7 @@ const RING_DISTANCE = 0.4;
 /** Pixels between the middle of a face and the edge of the screen. */
 const FACE_MARGIN = 12;
 
-function offerChoice(scene, city) {
+export function offerChoice(scene, city) {
   const tried = new Set();
   let angryCount = 0;
 
@@ -60,7 +67,7 @@ function policyButton(policy, choose) {
 }
 
 /** Shows what each city answers during the cut. That is the same for all its reads. */
-function showOutage(outage) {
+export function showOutage(outage) {
   showPicture(PARIS, "dog");
   for (const city of CACHES) showPicture(city, nextAnswer(city, outage, 0).picture);
 }

@@ -1,6 +1,14 @@
 // The drawings of a class on one picture. The teacher pastes their links; the address of the page
 // then keeps them.
 
+import { byId, h } from "../../common/dom.js";
+import { counted } from "../../common/format.js";
+import { Chart, describeChart } from "../chart.js";
+import { drawingOf, eachSecond, pointsOf, trueLine } from "../drawing.js";
+import { go } from "../main.js";
+import { button, lead, offer, quietButton, say } from "../stage.js";
+import { MINUTE } from "../trial.js";
+
 /** More lines would merge into a surface. */
 const MOST_DRAWINGS = 60;
 
@@ -10,7 +18,7 @@ const LINK_PATTERN = /(?:#|%23)change(?:\/|%2F)([\w-]+)/gi;
 /** The codes that were pasted last: the teacher can visit other scenes, and return. */
 let classCodes = [];
 
-function playClass(scene) {
+export function playClass(scene) {
   let chart = null;
   let isRevealed = false;
 

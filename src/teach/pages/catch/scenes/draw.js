@@ -1,5 +1,13 @@
 // The player draws a prediction, with a pointer or with seven sliders, the knots.
 
+import { byId, h } from "../../common/dom.js";
+import { Chart, describeChart } from "../chart.js";
+import { SPAN, drawingThrough, eachSecond, withoutGaps } from "../drawing.js";
+import { interpolate } from "../geometry.js";
+import { eachFrame, isMotionWanted } from "../motion.js";
+import { sendDrawing } from "../share.js";
+import { lead, nextButton, offer, player, quietButton, say } from "../stage.js";
+
 /** Seconds between two knots. */
 const KNOT_DISTANCE = 20;
 
@@ -10,7 +18,7 @@ const SHORTEST_STROKE = 12;
 const HINT_PERIOD_MS = 2800;
 const HINT_SECONDS = 36;
 
-function playDraw(scene) {
+export function playDraw(scene) {
   say("Draw how many see the dog.", player.friend ? "Your turn." : "");
   describeChart(
     "Time since the change across, share of dogs up. " +

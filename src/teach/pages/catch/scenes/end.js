@@ -1,6 +1,13 @@
 // The last scene: the words of engineers, the lessons about caches, and edgelag.
 
-function playEnd() {
+import { byId } from "../../common/dom.js";
+import { CACHE_LESSONS, HAS_PLAYGROUND, lessonItem } from "../links.js";
+import { go } from "../main.js";
+import { sendDrawing } from "../share.js";
+import { offer, player, quietButton, say } from "../stage.js";
+import { MINUTE } from "../trial.js";
+
+export function playEnd() {
   say("You caught the old value.", "Next: what does a cache cost, and how do you tune it?");
   byId("next-lessons").replaceChildren(...CACHE_LESSONS.map(lessonItem));
   byId("without-playground").hidden = HAS_PLAYGROUND;

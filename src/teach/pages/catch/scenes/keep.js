@@ -1,5 +1,15 @@
 // The player moves the TTL: fewer cats, more readers who wait.
 
+import { counted } from "../../common/format.js";
+import { Chart, describeChart } from "../chart.js";
+import { trueLine } from "../drawing.js";
+import { readsPerFetch, shareOfDogs } from "../formulas.js";
+import { eachFrame, stopMotion } from "../motion.js";
+import { Readers } from "../readers.js";
+import { simulation } from "../simulation.js";
+import { addTtlSlider } from "../slider.js";
+import { glyph, nextButton, offer, player, say } from "../stage.js";
+
 /** Each goal excludes one end of the slider. */
 const GOAL_SECONDS = 20;
 const GOAL_READS_PER_FETCH = 10;
@@ -15,7 +25,7 @@ const KEEP_GOALS = [
   },
 ];
 
-function playKeep(scene) {
+export function playKeep(scene) {
   let readers = null;
 
   function askAgain() {

@@ -1,6 +1,14 @@
 // The cable works again. The city gets the dog with its next read, and both policies get a name.
 
-function playMend() {
+import { byId, h } from "../../common/dom.js";
+import { askParis, map, markCities, showPicture } from "../map.js";
+import { animate } from "../motion.js";
+import { button, glyph, nextButton, offer, player, say } from "../stage.js";
+import { CUT_SECONDS, cityName, countAnswers, nextAnswer } from "../trial.js";
+import { SUGGESTED_CUT } from "./cable.js";
+import { POLICIES, showOutage } from "./choice.js";
+
+export function playMend() {
   // Opened by its address, the scene has no cut to continue.
   const outage = player.outage ?? { city: SUGGESTED_CUT, policy: "answer" };
   const name = cityName(outage.city);

@@ -1,5 +1,15 @@
 // A thousand readers fall on the drawing, and sort themselves into the true line.
 
+import { Chart, READERS, TRUE_LINE_STYLE, describeChart } from "../chart.js";
+import { SPAN, eachSecond, pointsOf, trueLine } from "../drawing.js";
+import { shareOfDogs } from "../formulas.js";
+import { clamp, interpolate } from "../geometry.js";
+import { animate, elapse } from "../motion.js";
+import { Readers } from "../readers.js";
+import { sendDrawing } from "../share.js";
+import { nextButton, offer, player, quietButton, say } from "../stage.js";
+import { MINUTE } from "../trial.js";
+
 /** Seconds: until the last reader starts, of one fall, and for drawing the true line. */
 const SHOWER_SECONDS = 6.5;
 const FALL_SECONDS = 0.42;
@@ -9,7 +19,7 @@ const ALL_LANDED = SHOWER_SECONDS + FALL_SECONDS;
 /** Seconds in which the cats and dogs of the drawing fade. */
 const FADE_SECONDS = 1.2;
 
-async function playRain(scene) {
+export async function playRain(scene) {
   say("1,000 people look.");
   describeChart(
     "Result: half of the people see the dog after 30 seconds, all after 60. " +

@@ -1,5 +1,11 @@
 // The map rewinds to the moment at which a city stored its cat.
 
+import { byId, h } from "../../common/dom.js";
+import { askParis, map, markCities, showWorld } from "../map.js";
+import { animate, glide, pause } from "../motion.js";
+import { lead, nextButton, offer, player, say } from "../stage.js";
+import { CACHES, MINUTE, PARIS, TOKYO, answerAt, cityName, secondsLeft } from "../trial.js";
+
 /** Seconds after the change: the map has both cats and dogs. */
 const LATER = 20;
 
@@ -22,7 +28,7 @@ class MapClock {
   }
 }
 
-function playWhy() {
+export function playWhy() {
   const clock = new MapClock(LATER);
   // The trial has only this time to live.
   const reminder = player.ttl === MINUTE ? "" : "Cities remember for a minute again. ";

@@ -1,5 +1,11 @@
 // The player's store among models of real systems, with the same users.
 
+import { byId } from "../../common/dom.js";
+import { addTtlSlider } from "../slider.js";
+import { nextButton, offer, player, say } from "../stage.js";
+import { systemsChart } from "../systems-chart.js";
+import { costInWords, systemLike, systemNear, yourStore } from "../systems.js";
+
 const YOU_GOALS = [
   {
     words: "work like a real system",
@@ -7,7 +13,7 @@ const YOU_GOALS = [
   },
 ];
 
-function playYou(scene) {
+export function playYou(scene) {
   function paint() {
     // The words about a system can change the size of the stage. It must keep the focus then.
     const focused = byId("field").querySelector(":focus");
