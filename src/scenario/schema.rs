@@ -16,7 +16,6 @@ pub fn schema() -> Value {
     let properties = &mut schema["properties"];
     properties["extends"] = extends_schema();
     properties["sweep"] = sweep_schema();
-    properties["play"] = play_schema();
     properties["variant"] = variant_schema();
     schema["title"] = "edgelag scenario".into();
 
@@ -56,17 +55,6 @@ fn sweep_schema() -> Value {
                         { values = { near = [\"FRA\"], all = [\"FRA\", \"SIN\"] } }. \
                         { choose = 3, from = [\"FRA\", …] } gives all combinations of locations. \
                         The value \"off\" removes an optional table, such as `purge` of a cache.",
-        "type": "object"
-    })
-}
-
-fn play_schema() -> Value {
-    json!({
-        "description": "Settings that the playground (`edgelag play`) shows first, each with its \
-                        values, written as in `sweep`: \
-                        \"namespace.kv.cache.edge.ttl\" = [\"10s\", \"60s\"]. Other settings are \
-                        one click away. Results do not depend on this table, and scenarios do not \
-                        inherit it.",
         "type": "object"
     })
 }

@@ -8,8 +8,8 @@ import { assertIncludes } from "./support/assert.js";
 import { DESKTOP, PHONE, Tab, collapseSpaces } from "./support/browser.js";
 import { Folder, fetchLessons } from "./support/edgelag.js";
 
-/** The map's first caption, by lesson number. Expected: each lesson's `moments`. */
-const CAPTIONS = new Map([
+/** What the generated events must say, by lesson number. Expected: each lesson's `moments`. */
+const EVENTS = new Map([
   [4, "Berlin reads version 17, but 17.5 ms earlier it read version 18"],
   [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
   [9, "had read version 3, so it overwrites version 4"],
@@ -72,7 +72,7 @@ class Student extends Tab {
   }
 
   async choose(control, label) {
-    await this.first(`[name='control-${control}'][value='${label}']`).click();
+    await this.page.locator("#lesson .control").nth(control).locator(`[value='${label}']`).click();
   }
 
   async predictCorrectly({ prediction, figure, question }) {
@@ -106,19 +106,20 @@ class Student extends Tab {
     }
 
     const number = lessonNumber(lesson);
-    assert.match(await this.text("#lesson .world .sub"), /settings of the story\.$/);
-    const story = await this.text("#lesson .story");
+    const narration = collapseSpaces(lesson.moments);
+    const caption = await this.text("#lesson .caption span");
+    assert.ok(caption && narration.includes(caption), caption);
+
+    await this.first("#lesson .world summary").click();
+    const story = await this.text("#lesson .world details");
     for (const cause of CAUSES.get(number) ?? []) assertIncludes(story, cause);
     assert.deepEqual(await this.page.evaluate(contradictoryStores), []);
 
     // The lost order never leaves the primary, so it is not in flight.
     if (number === 13) assert.equal(await this.sees("#lesson .flight.write"), false);
 
-    const caption = await this.text("#lesson .caption");
-    for (const [other, event] of CAPTIONS) {
-      assert.equal(caption.includes(event), other === number, caption);
-    }
-    if (CAPTIONS.get(number)?.endsWith("was lost")) {
+    assertIncludes(story, EVENTS.get(number) ?? "");
+    if (EVENTS.get(number)?.endsWith("was lost")) {
       assert.match(await this.text(".story .lost"), /The message is lost\.$/);
     }
   }
@@ -139,6 +140,11 @@ class Student extends Tab {
     assert.equal(await this.text("#task-status"), "Task solved ✓");
     assert.equal(await this.sees(UNMET_GOAL), false);
     assert.equal(await this.sees("[data-part=summary]"), true);
+    if (lesson.moments) {
+      // These fixes prevent the stale reads of the story. Others only make them rarer.
+      const isPrevented = [1, 2, 13].includes(lessonNumber(lesson));
+      assert.match(await this.text("#fixed .sub"), isPrevented ? /: 0 of [1-9]/ : /reads stale/);
+    }
 
     // The answer to the question still refers to the story's settings.
     assert.equal(await this.text("#figure b"), figure.yes_or_no ?? valueText(figure));
@@ -191,8 +197,8 @@ test("a student who makes mistakes is never told that all is well", async (t) =>
   assertIncludes(feedback, "117 s");
 
   await student.first("#lesson .caption .why").click();
-  await student.first("#why p").waitFor();
-  const why = await student.text("#why");
+  await student.first(".explanation p").waitFor();
+  const why = await student.text(".explanation");
   assert.match(why, /in Marseille/);
   assert.doesNotMatch(why, /MRS/);
 
@@ -204,7 +210,7 @@ test("a student who makes mistakes is never told that all is well", async (t) =>
   assert.equal(await student.text("#task-status"), "Not solved yet");
 
   await student.first("#explore").click();
-  await student.page.locator("#answer", { hasText: "117" }).waitFor();
+  await student.page.locator("#summary", { hasText: "117" }).waitFor();
   assert.equal(await student.sees("#lesson"), false);
   await student.page.goBack();
   assert.equal(await student.text("#lesson h1"), "Do tiers add?");

@@ -36,6 +36,8 @@ pub(super) trait Draw {
 pub(super) struct Tooltip {
     pub(super) frame: Frame,
     pub(super) text: String,
+    /// On a map, the name of the location, so that a page can tell where a click is.
+    pub(super) location: Option<String>,
 }
 
 /// An area with its labels and tooltips. All points are relative to its upper left corner.
@@ -233,7 +235,11 @@ impl<B: DrawingBackend> Canvas<B> {
     }
 
     pub(super) fn tooltip(&mut self, frame: Frame, text: String) {
-        self.tooltips.push(Tooltip { frame, text });
+        self.tooltips.push(Tooltip {
+            frame,
+            text,
+            location: None,
+        });
     }
 
     fn paint_text(&self, (x, y): Point, align: HPos, label: &Label) -> Drawn<B> {

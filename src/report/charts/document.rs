@@ -121,10 +121,16 @@ fn drawing(plot: &impl Draw, width: i32) -> String {
     let tooltips = std::mem::take(&mut canvas.tooltips);
     drop(canvas);
 
-    for Tooltip { frame, text } in tooltips {
+    for Tooltip {
+        frame,
+        text,
+        location,
+    } in tooltips
+    {
         let tooltip = html! {
             rect x=(frame.left) y=(frame.top) width=(frame.width())
                 height=(frame.height()) opacity="0"
+                data-location=[location.as_deref().map(printable)]
             {
                 title { (printable(&text)) }
             }

@@ -17,7 +17,7 @@ pub(crate) enum Quantity {
 }
 
 /// A value that stands at its mark, in the words of the answer.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Value {
     /// `None` if it is infinite.
     pub number: Option<f64>,

@@ -3,11 +3,14 @@
 use maud::{Markup, PreEscaped, html};
 
 use super::prose::heading;
-use crate::charts::Chart;
+use crate::charts::{Chart, Plot};
+use crate::summary::illustration::{CHART_NAMES, Illustrations};
 
-/// Wide charts each take a row. The others share rows.
-pub(super) fn gallery(charts: &[&Chart]) -> Markup {
-    let (wide, narrow): (Vec<&Chart>, Vec<&Chart>) = charts.iter().partition(|it| it.is_wide());
+/// All charts but the map. Wide ones each take a row. The others share rows.
+pub(super) fn gallery(illustrations: &Illustrations) -> Markup {
+    let all = illustrations.charts.iter().take(CHART_NAMES.len());
+    let charts = all.filter(|it| !matches!(it.plot, Plot::Map(_)));
+    let (wide, narrow): (Vec<&Chart>, Vec<&Chart>) = charts.partition(|it| it.is_wide());
 
     // In rows of three, the fourth would be left alone.
     html! {

@@ -1,13 +1,13 @@
 //! The folds at the end of the page: all metrics, the scenario, and the files.
 
-use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::tables::{Intervals, blocks, table};
 use crate::TABLES;
-use crate::charts::Chart;
-use crate::summary::Table;
+use crate::charts::{Chart, Plot};
+use crate::summary::illustration::Illustrations;
+use crate::summary::{RunSummary, Table};
 
 /// The texts of further variants are only in `run.json`.
 const MAX_VARIANTS: usize = 20;
@@ -17,6 +17,25 @@ const MAX_VARIANTS: usize = 20;
 pub(super) struct VariantText {
     name: String,
     resolved: String,
+}
+
+/// The tables of the terminal. They start out folded if grids already show their values.
+pub(super) fn results(summary: &RunSummary, illustrations: &Illustrations) -> Markup {
+    let has_grids = illustrations
+        .charts
+        .iter()
+        .any(|it| matches!(it.plot, Plot::Heatmap(_)));
+    html! {
+        @if !summary.tables.is_empty() {
+            details #table open[!has_grids] {
+                summary { "Results" }
+                div .blocks {
+                    @for block in &blocks(&summary.tables) { (table(block, Intervals::InTooltips)) }
+                }
+                p .legend { (summary.legend.join(" · ")) }
+            }
+        }
+    }
 }
 
 pub(super) fn all_metrics(tables: &[Table]) -> Markup {
@@ -80,32 +99,6 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
             }
         }
     }
-}
-
-/// The same for a page that has no results folder beside it.
-pub(super) fn chart_downloads(charts: &[&Chart]) -> Markup {
-    html! {
-        @if !charts.is_empty() {
-            details { summary { "Charts to download" } (chart_links(charts)) }
-        }
-    }
-}
-
-fn chart_links(charts: &[&Chart]) -> Markup {
-    html! {
-        dl .files {
-            @for chart in charts.iter().filter(|chart| is_plain(&chart.name)) {
-                @let file = format!("{}.svg", chart.name);
-                dt { a download=(file) href=(data_url(chart)) { (file) } }
-                dd { (chart.title) }
-            }
-        }
-    }
-}
-
-fn data_url(chart: &Chart) -> String {
-    let encoded = BASE64_STANDARD.encode(chart.to_svg());
-    format!("data:image/svg+xml;base64,{encoded}")
 }
 
 /// The names of charts may be forged, and must not lead to another folder or site.

@@ -3,6 +3,7 @@
 //! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
 //! and all of them are escaped.
 
+mod excerpt;
 mod figures;
 mod folds;
 mod head;
@@ -12,18 +13,18 @@ mod prose;
 mod tables;
 
 use maud::{DOCTYPE, Markup, html};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use thiserror::Error;
 
-use crate::charts::{self, Chart, Plot};
+use crate::charts::{self, Chart};
 use crate::part::Part;
-use crate::summary::illustration::{CHART_NAMES, Illustrations};
+use crate::summary::illustration::Illustrations;
 use crate::summary::{Fact, RunSummary, Table, unbroken};
 use crate::text::grid::shorten;
+pub use excerpt::Excerpt;
 use folds::VariantText;
 pub use head::{csp_hash, head};
 use prose::{heading, with_code};
-use tables::Intervals;
 
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
@@ -38,25 +39,6 @@ const MAX_QUESTION_CHARACTERS: usize = 300;
 
 fn style() -> String {
     [THEME, STYLE, &charts::style_sheet()].concat()
-}
-
-/// Parts of the page as HTML, for another page that has the [`THEME`] and [`Excerpt::style_sheet`].
-/// Each belongs into an element of the class `report`.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
-pub struct Excerpt {
-    /// The lines of the summary, in the words of the terminal.
-    pub(crate) verdict: String,
-    /// The charts, the tables, and what was simulated.
-    pub(crate) evidence: String,
-    /// The warnings about the scenario, which neither of the two has. These are plain text.
-    pub(crate) notes: Vec<String>,
-}
-
-impl Excerpt {
-    /// The style of all charts, and that of the page within elements of the class `report`.
-    pub fn style_sheet() -> String {
-        format!(".report {{\n{STYLE}}}\n{}", charts::style_sheet())
-    }
 }
 
 /// An error in `run.json` that prevents the page from being generated.
@@ -123,35 +105,6 @@ impl PageContent {
         document.into_string().into_bytes()
     }
 
-    /// The answer and its evidence. It is empty for a folder that only `why` has written.
-    pub fn excerpt(&self) -> Excerpt {
-        let Some(summary) = &self.summary else {
-            return Excerpt::default();
-        };
-
-        let charts: Vec<&Chart> = self.illustrations.charts.iter().collect();
-        let evidence = html! {
-            (self.evidence(&[]))
-            div .folds {
-                (folds::by_location(self.illustrations.by_location.as_ref()))
-                (folds::all_metrics(&self.all_metrics))
-                (folds::chart_downloads(&charts))
-            }
-        };
-        let verdict = html! {
-            @if let Some((first, others)) = summary.lines.split_first() {
-                h1 dir="auto" { (unbroken(first)) }
-                (overview::summary_lines(others))
-            }
-        };
-
-        Excerpt {
-            verdict: verdict.into_string(),
-            evidence: evidence.into_string(),
-            notes: self.warnings.clone(),
-        }
-    }
-
     fn name(&self) -> String {
         let name = if self.title.is_empty() {
             &self.scenario
@@ -187,7 +140,7 @@ impl PageContent {
                     @if !question.is_empty() { p .question dir="auto" { (unbroken(&question)) } }
                     (overview::summary_lines(self.lines()))
                 }
-                (self.evidence(&self.warnings))
+                (self.evidence())
                 div .folds {
                     (folds::by_location(self.illustrations.by_location.as_ref()))
                     (folds::all_metrics(&self.all_metrics))
@@ -207,42 +160,21 @@ impl PageContent {
         }
     }
 
-    /// Everything between the summary and the folds. `notes` are added to the setup.
-    fn evidence(&self, notes: &[String]) -> Markup {
-        let Illustrations {
-            charts,
-            impacts,
-            tiles,
-            request_paths,
-            ..
-        } = &self.illustrations;
-        let (maps, charts): (Vec<_>, Vec<_>) = charts
-            .iter()
-            .take(CHART_NAMES.len())
-            .partition(|it| matches!(it.plot, Plot::Map(_)));
+    /// Everything between the summary and the folds.
+    fn evidence(&self) -> Markup {
+        let illustrations = &self.illustrations;
         let setup = self.summary.as_ref().map_or(&self.setup, |it| &it.setup);
-        let has_grids = charts.iter().any(|it| matches!(it.plot, Plot::Heatmap(_)));
 
         html! {
-            (overview::map_and_setup(maps.first().copied(), setup, notes))
-            @if !tiles.is_empty() { (overview::tiles(tiles)) }
-            @for fault in impacts { (impact::impact(fault)) }
-            @for path in request_paths { (overview::request_path(path)) }
-            @for section in &self.parts { (part(section)) }
-            (figures::gallery(&charts))
-
-            // Grids already show each value.
-            @if let Some(summary) = self.summary.as_ref().filter(|it| !it.tables.is_empty()) {
-                details #table open[!has_grids] {
-                    summary { "Results" }
-                    div .blocks {
-                        @for block in &tables::blocks(&summary.tables) {
-                            (tables::table(block, Intervals::InTooltips))
-                        }
-                    }
-                    p .legend { (summary.legend.join(" · ")) }
-                }
+            div .overview {
+                (overview::map(illustrations))
+                (overview::setup(setup, &self.warnings))
             }
+            (overview::tiles(&illustrations.tiles))
+            (overview::impacts_and_paths(illustrations))
+            @for section in &self.parts { (part(section)) }
+            (figures::gallery(illustrations))
+            @if let Some(summary) = &self.summary { (folds::results(summary, illustrations)) }
         }
     }
 }

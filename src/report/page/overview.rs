@@ -3,9 +3,12 @@
 use maud::{Markup, html};
 
 use super::figures::drawing;
+use super::impact::impact;
 use super::prose::with_code;
 use super::tables::class_of_mark;
-use crate::charts::Chart;
+use crate::charts::Plot;
+use crate::charts::values::Value;
+use crate::summary::illustration::Illustrations;
 use crate::summary::illustration::single_run::{RequestPath, Stop, Tile};
 use crate::summary::{Fact, unbroken};
 use crate::text::format::capitalised;
@@ -15,31 +18,38 @@ pub(super) fn summary_lines(lines: &[String]) -> Markup {
     html! { @for line in lines { p .lead dir="auto" { (unbroken(line)) } } }
 }
 
-/// `notes` are the warnings about the scenario.
-pub(super) fn map_and_setup(map: Option<&Chart>, setup: &[Fact], notes: &[String]) -> Markup {
+pub(super) fn map(illustrations: &Illustrations) -> Markup {
+    let map = illustrations
+        .charts
+        .iter()
+        .find(|it| matches!(it.plot, Plot::Map(_)));
     html! {
-        div .overview {
-            @if let Some(map) = map {
-                figure {
-                    figcaption .subtitle dir="auto" { (unbroken(&map.subtitle)) }
-                    (drawing(map))
-                }
+        @if let Some(map) = map {
+            figure {
+                figcaption .subtitle dir="auto" { (unbroken(&map.subtitle)) }
+                (drawing(map))
             }
-            section {
-                h2 { "Setup" }
-                dl {
-                    @for fact in setup {
-                        dt { (fact.label) }
-                        dd {
-                            @for phrase in fact.text.split(Fact::SEPARATOR) {
-                                span { (with_code(phrase)) } " "
-                            }
+        }
+    }
+}
+
+/// `notes` are the warnings about the scenario.
+pub(super) fn setup(facts: &[Fact], notes: &[String]) -> Markup {
+    html! {
+        section .setup {
+            h2 { "Setup" }
+            dl {
+                @for fact in facts {
+                    dt { (fact.label) }
+                    dd {
+                        @for phrase in fact.text.split(Fact::SEPARATOR) {
+                            span { (with_code(phrase)) } " "
                         }
                     }
-                    @for note in notes {
-                        dt { "Note" }
-                        dd { (with_code(&capitalised(note))) }
-                    }
+                }
+                @for note in notes {
+                    dt { "Note" }
+                    dd { (with_code(&capitalised(note))) }
                 }
             }
         }
@@ -47,26 +57,33 @@ pub(super) fn map_and_setup(map: Option<&Chart>, setup: &[Fact], notes: &[String
 }
 
 pub(super) fn tiles(tiles: &[Tile]) -> Markup {
+    html! { @if !tiles.is_empty() { ul .tiles { @for it in tiles { (tile(it)) } } } }
+}
+
+fn tile(tile: &Tile) -> Markup {
+    let Value { text, interval, .. } = &tile.value;
     html! {
-        ul .tiles {
-            @for Tile { label, value, threshold } in tiles {
-                li class=[value.mark.map(class_of_mark)] {
-                    span { (label) }
-                    b { (unbroken(&value.marked_text())) }
-                    div {
-                        @if let Some(it) = threshold { small { "must be " (unbroken(it)) } }
-                        @if !value.interval.is_empty() {
-                            small { "95% CI " (unbroken(&value.interval)) }
-                        }
-                    }
-                }
+        li class=[tile.mark.map(class_of_mark)] {
+            span { (tile.label) }
+            b { (unbroken(text)) @if let Some(mark) = tile.mark { " " (mark.symbol()) } }
+            div {
+                @if let Some(it) = &tile.change { small .change { (unbroken(it)) } }
+                @if let Some(it) = &tile.threshold { small { "must be " (unbroken(it)) } }
+                @if !interval.is_empty() { small { "95% CI " (unbroken(interval)) } }
             }
         }
     }
 }
 
+pub(super) fn impacts_and_paths(illustrations: &Illustrations) -> Markup {
+    html! {
+        @for fault in &illustrations.impacts { (impact(fault)) }
+        @for path in &illustrations.request_paths { (request_path(path)) }
+    }
+}
+
 /// Boxes connected by bands, whose thickness is proportional to their rate.
-pub(super) fn request_path(path: &RequestPath) -> Markup {
+fn request_path(path: &RequestPath) -> Markup {
     const THICKEST_PIXELS: f64 = 18.0;
 
     let highest = path.hops.iter().map(|it| it.per_second).fold(0.0, f64::max);

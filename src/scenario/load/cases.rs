@@ -440,7 +440,6 @@ impl ResolvedCases {
             merged_toml,
             case_settings: self.case_settings,
             content,
-            play: Vec::new(),
             notes,
             setting_warnings: self.size_warning.into_iter().chain(self.warnings).collect(),
             max_memory: limits.memory,

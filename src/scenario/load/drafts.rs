@@ -11,7 +11,7 @@ use super::settings::{Flags, Setting};
 use super::sweep::{Axis, SweepPoint, count_points, join_labels, points, read_axes, read_sources};
 use super::systems::{Systems, is_system_path, remove_system_keys, system_names};
 use super::variants::{VariantPatch, check_may_differ, read_variants};
-use super::{PLAY, SWEEP, SourceText, VARIANTS, read_limits, regions};
+use super::{SWEEP, SourceText, VARIANTS, read_limits, regions};
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::text::{
@@ -92,9 +92,6 @@ pub(super) struct Layers<'s> {
     varied: Vec<Axis>,
     flags: Flags<'s>,
     max_cases: u64,
-    /// The table `play` of the file. It is not inherited, because its sliders were chosen for the
-    /// question of its own file.
-    pub(super) play: Option<Node>,
 }
 
 impl<'s> Layers<'s> {
@@ -117,7 +114,6 @@ impl<'s> Layers<'s> {
             varied: Vec::new(),
             flags,
             max_cases: 0,
-            play: None,
         };
         let cases = layers.add_files(files);
         layers
@@ -131,8 +127,6 @@ impl<'s> Layers<'s> {
     fn add_files(&mut self, files: Vec<Node>) -> Patch {
         let mut cases = Patch::default();
         for mut file in files {
-            self.play = take_key(&mut file, PLAY).filter(|play| !play.is_off());
-
             let is_about_cases = |key: &str| key == SWEEP || key == VARIANTS;
             let entries = file.as_table().into_iter().flatten();
             let table: Table = entries

@@ -12,7 +12,6 @@ mod flagged;
 mod misspelt_tables;
 mod patch;
 mod placements;
-mod play;
 mod provenance;
 mod quantity;
 mod regions;
@@ -46,7 +45,6 @@ pub use any_of::AnyOf;
 pub use content::ContentHash;
 pub use extends::is_scenario_file;
 pub use placements::{Placements, Shortlist};
-pub use play::PlaySetting;
 pub use provenance::merged_toml_with_sources;
 pub use quantity::Scale;
 pub use search::{Search, SearchNumber, SearchPoint, SearchValue, Series};
@@ -56,7 +54,6 @@ pub use system_values::{SystemValue, values_of_preset};
 pub use topics::Topic;
 
 // The top-level tables that this module reads and removes. `ScenarioFile` does not know them.
-const PLAY: &str = "play";
 const SWEEP: &str = "sweep";
 const VARIANTS: &str = "variant";
 
@@ -92,8 +89,6 @@ pub struct Scenario {
     case_settings: Vec<Vec<String>>,
     /// A hash of everything that the results depend on.
     pub content: ContentHash,
-    /// The settings that the playground shows first.
-    pub play: Vec<PlaySetting>,
     /// Notes on how the cases were put together, to show before they run.
     pub notes: Vec<String>,
     /// Warnings about settings, and about how the variants were put together.
@@ -153,14 +148,7 @@ pub fn load_with_policies(
 ) -> Result<Scenario, LoadError> {
     let layers = Layers::read(&SourceText::new(name, bytes, files), settings)?;
     let drafts = layers.drafts("", files)?;
-    let mut scenario = resolve_drafts(&drafts, settings, policies)?;
-
-    if let Some(table) = &layers.play {
-        let document = &drafts[0].typical_document();
-        scenario.play =
-            play::read_settings(table, document).map_err(|errors| document.failure(errors))?;
-    }
-    Ok(scenario)
+    resolve_drafts(&drafts, settings, policies)
 }
 
 /// The text of a scenario, not yet parsed.

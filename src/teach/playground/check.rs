@@ -6,7 +6,7 @@ use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{Diagnostic, SourceMap};
 
-use crate::playground::controls::{Control, controls};
+use crate::playground::builder::{Control, controls};
 use crate::playground::scenario_text::ScenarioText;
 
 /// What is known of a scenario before it runs.
@@ -21,9 +21,6 @@ pub(crate) enum Checked {
 #[derive(Debug, Serialize)]
 pub(crate) struct Overview {
     title: String,
-    question: String,
-    /// The most trials that a case asks for.
-    trials: u32,
     /// The expected number of simulated operations in one trial of all cases.
     operations: f64,
     controls: Vec<Control>,
@@ -60,12 +57,6 @@ impl Overview {
         let cases = &scenario.cases;
         Overview {
             title: scenario.title.clone(),
-            question: scenario.question.clone(),
-            trials: cases
-                .iter()
-                .map(|case| case.rounds.first())
-                .max()
-                .unwrap_or(0),
             operations: cases.iter().map(Case::simulated_operations).sum(),
             controls: controls(scenario, text),
         }

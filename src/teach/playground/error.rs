@@ -10,8 +10,9 @@ use crate::recording::RecordingError;
 pub(crate) enum RequestError {
     #[error("invalid request: {0}")]
     Invalid(#[from] serde_json::Error),
-    #[error("`{path}` cannot be changed in this text; edit the text instead")]
-    Unchangeable { path: String },
+    /// A choice of the builder, with the reason.
+    #[error("{0}")]
+    Impossible(String),
     #[error("no read is stale")]
     NoStaleRead,
     #[error("the scenario has no such read")]

@@ -63,16 +63,27 @@ struct Takeover {
 }
 
 /// Records the first trial of the first case that has something to show; of a lesson, the read that
-/// it explains.
+/// it explains. With other settings, a lesson shows the same key at the same time.
 ///
 /// # Errors
 /// No case can be recorded.
 pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestError> {
-    let selector = RecordingSelector {
-        read: read_of_lesson(&scenario.name),
-        ..RecordingSelector::default()
+    let selector = match lessons().iter().find(|it| it.name == scenario.name) {
+        Some(lesson) if lesson.scenario == scenario.text => lesson.selector(),
+        Some(lesson) => lesson.selector_of_same_events()?,
+        None => RecordingSelector::default(),
     };
     let cases = scenario.load()?.cases;
+
+    // A link can give any scenario the name of a lesson.
+    if let Some((namespace, key)) = selector.key
+        && !cases.iter().all(|it| {
+            it.namespace_indices().any(|it| it == namespace)
+                && (key.0 as usize) < it.namespaces[namespace].catalogue.count()
+        })
+    {
+        return Err(RequestError::UnknownRead);
+    }
 
     let mut failure = RequestError::NoStaleRead;
     for case in &cases {
@@ -118,17 +129,6 @@ fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
     let mut namespaces = case.namespaces.iter();
     let position = namespaces.position(|namespace| namespace.name == name)?;
     Some(NamespaceIx::from_position(position))
-}
-
-/// The read that the lesson of this name explains; `None` if there is no such lesson.
-fn read_of_lesson(name: &str) -> Option<ReadSelector> {
-    let lesson = lessons().iter().find(|lesson| lesson.name == name)?;
-    let since_start = lesson.explained_ns.map(Span::from_nanos);
-
-    Some(ReadSelector {
-        at: since_start.map(|span| Time::ZERO + span),
-        ..ReadSelector::default()
-    })
 }
 
 /// Explains a stale read.

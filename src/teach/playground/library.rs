@@ -3,17 +3,18 @@
 use serde::Serialize;
 
 use super::lessons::{Lesson, lessons};
+use edgelag_scenario::presets;
 use edgelag_scenario::text::Document;
-use edgelag_scenario::{presets, starter_scenario};
 
 /// All scenarios, by kind. No two have the same name, which is their address in the page.
 #[derive(Debug, Serialize)]
 pub struct Library {
-    /// The few that are always in sight, each with one slider. The page opens with the first.
-    starters: Vec<Entry>,
+    /// What the builder opens with.
+    start: &'static str,
     lessons: &'static [Lesson],
     examples: Vec<Entry>,
-    systems: Vec<Family>,
+    /// The name and the description of each preset, for completion in the editor.
+    presets: Vec<[&'static str; 2]>,
 }
 
 /// A scenario to start from.
@@ -21,16 +22,9 @@ pub struct Library {
 struct Entry {
     name: &'static str,
     title: String,
-    /// Its question, or what it models.
+    /// Its question.
     about: String,
     text: String,
-}
-
-/// Systems that work alike.
-#[derive(Debug, Serialize)]
-struct Family {
-    title: &'static str,
-    entries: Vec<Entry>,
 }
 
 /// The name and the text of each of these files in a folder.
@@ -40,32 +34,20 @@ macro_rules! scenario_files {
     };
 }
 
-const STARTERS: &[(&str, &str)] =
-    scenario_files!("starters/": "cache", "quorum", "replica", "deployment", "failover");
-
 /// Examples that run within seconds, and need no files.
 const EXAMPLES: &[(&str, &str)] = scenario_files!(
     "../../../scenarios/":
     "quickstart", "user-preferences", "quorum-n-r-w", "partition", "two-namespaces",
-    "quorum-or-cache"
+    "quorum-or-cache", "chunk-load-error", "job-cannot-find-row"
 );
-
-/// The presets are listed family by family. Each family has the name of its first preset here, and
-/// its title.
-const FAMILIES: [(&str, &str); 4] = [
-    ("workers-kv", "Edge stores and caches"),
-    ("primary-backup", "Databases with a primary and replicas"),
-    ("dynamo-quorum", "Databases with quorums or several writers"),
-    ("dynamodb-mrsc", "Databases with consensus"),
-];
 
 /// All scenarios that the page offers.
 pub fn library() -> Library {
     Library {
-        starters: entries(STARTERS),
+        start: super::builder::START,
         lessons: lessons(),
         examples: entries(EXAMPLES),
-        systems: families(),
+        presets: presets().iter().map(|it| [it.name, it.about]).collect(),
     }
 }
 
@@ -83,25 +65,4 @@ fn entries(files: &[(&'static str, &'static str)]) -> Vec<Entry> {
         });
     }
     entries
-}
-
-fn families() -> Vec<Family> {
-    let mut families = Vec::from(FAMILIES.map(|(_, title)| Family {
-        title,
-        entries: Vec::new(),
-    }));
-
-    let mut position = 0;
-    for preset in presets() {
-        if let Some(next) = FAMILIES.iter().position(|&(first, _)| first == preset.name) {
-            position = next;
-        }
-        families[position].entries.push(Entry {
-            name: preset.name,
-            title: preset.title.to_owned(),
-            about: preset.about.to_owned(),
-            text: starter_scenario(preset),
-        });
-    }
-    families
 }

@@ -3,9 +3,8 @@
 //! The server of the page runs this, or the page itself as WebAssembly (`tools/wasm`). All texts
 //! come from the page, which contains the files that its scenario names.
 
+mod builder;
 mod check;
-mod controls;
-mod edit;
 mod error;
 mod explain;
 mod lessons;
@@ -32,10 +31,10 @@ pub(crate) use scenario_text::ScenarioText;
 #[derive(Debug, Deserialize)]
 #[serde(tag = "request", rename_all = "kebab-case")]
 enum Request {
-    /// Checks a scenario; lists its errors, or its settings.
+    /// Checks a scenario; lists its errors, or its controls.
     Check(ScenarioText),
-    /// Changes a setting in the text of a scenario.
-    Set(edit::Change),
+    /// Applies a choice of the builder to the text of a scenario.
+    Change(builder::Change),
     /// Runs a scenario.
     Run(run::RunRequest),
     /// Records what happens to one key, for the moving world.
@@ -59,7 +58,7 @@ pub fn answer(request: &[u8]) -> Vec<u8> {
 fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
     let answer = match serde_json::from_slice(request)? {
         Request::Check(scenario) => to_json(&check::check(&scenario)),
-        Request::Set(change) => to_json(&edit::set(&change)?),
+        Request::Change(change) => to_json(&builder::change(&change)?),
         Request::Run(request) => to_json(&run::run(&request)?),
         Request::Record(scenario) => to_json(&explain::record_world(&scenario)?),
         Request::Reads(readers) => to_json(&reads::simulate(readers)?),
@@ -90,7 +89,7 @@ pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
         Request::Record(scenario) => scenario,
         Request::Explain(read) => read.scenario,
         Request::Check(_)
-        | Request::Set(_)
+        | Request::Change(_)
         | Request::Reads(_)
         | Request::Predict(_)
         | Request::Try(_) => return None,

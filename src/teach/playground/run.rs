@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_api::{Options, Results};
-use edgelag_report::{Excerpt, PageContent};
-use edgelag_scenario::Setting;
+use edgelag_api::Options;
+use edgelag_report::{Excerpt, Extent, Illustrations};
 
-use crate::playground::error::RequestError;
-use crate::playground::scenario_text::ScenarioText;
+use super::builder;
+use super::error::RequestError;
+use super::scenario_text::ScenarioText;
 
 /// What to run.
 #[derive(Debug, Deserialize)]
@@ -19,26 +18,22 @@ pub(super) struct RunRequest {
     pub(super) scenario: ScenarioText,
     /// The number of trials; that of the scenario by default.
     trials: Option<u32>,
-    /// A setting whose values are compared, as by `edgelag run --vary`.
-    vary: Option<VariedSetting>,
-    /// The wanted result files. Those that the run does not have are omitted.
+    /// What the page showed before the last change.
+    baseline: Option<Illustrations>,
+    /// Whether the map has the builder's cities, even if they are empty.
+    #[serde(default)]
+    is_editable: bool,
+    /// The result files to return. Those that the run does not have are omitted.
     #[serde(default)]
     files: Vec<String>,
-}
-
-#[derive(Debug, Deserialize)]
-struct VariedSetting {
-    /// The dotted key.
-    path: String,
-    /// Each in TOML.
-    values: Vec<String>,
 }
 
 /// What the page shows of a run.
 #[derive(Debug, Serialize)]
 pub(super) struct RunResults {
-    /// The answer and the charts, as in `report.html`.
     report: Excerpt,
+    /// For the request after the next change.
+    baseline: Illustrations,
     files: BTreeMap<String, String>,
 }
 
@@ -56,16 +51,29 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
         }
     }
 
-    Ok(RunResults {
-        report: excerpt(&results),
-        files,
-    })
-}
+    Ok(results.with_bundle(|bundle| {
+        let decision = bundle.decision();
+        let baseline = bundle.illustrations(&decision);
 
-fn excerpt(results: &Results) -> Excerpt {
-    let manifest = results.file("run.json").expect("each run has a manifest");
-    let content = PageContent::read(manifest).expect("this version has written it");
-    content.excerpt()
+        let mut shown = baseline.clone();
+        if let Some(earlier) = &request.baseline {
+            shown.mark_changes_since(earlier);
+        }
+        if request.is_editable {
+            shown.add_to_map(&builder::cities());
+        }
+
+        let report = Excerpt::new(
+            &bundle.summary(&decision, Extent::Usual),
+            &shown,
+            bundle.warnings,
+        );
+        RunResults {
+            report,
+            baseline,
+            files,
+        }
+    }))
 }
 
 impl RunRequest {
@@ -74,24 +82,9 @@ impl RunRequest {
         if let Some(trials) = self.trials {
             options = options.trials(trials);
         }
-        if let Some(varied) = &self.vary {
-            options = options.vary(varied.assignment(&self.scenario));
-        }
         for (name, text) in &self.scenario.inputs {
             options = options.file(name, text.as_str());
         }
         options
-    }
-}
-
-impl VariedSetting {
-    /// The argument of `--vary`. It lacks the values that contradict other settings, such as fewer
-    /// replicas than a write waits for: one of them would prevent the whole comparison.
-    fn assignment(&self, scenario: &ScenarioText) -> String {
-        let mut valid = self.values.iter().filter(|value| {
-            let setting = Setting::from_set(format!("{}={value}", self.path));
-            scenario.load_with(&[setting]).is_ok()
-        });
-        format!("{}={}", self.path, valid.join(","))
     }
 }

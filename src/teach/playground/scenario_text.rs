@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::SourceFile;
+use edgelag_scenario::Scenario;
 use edgelag_scenario::text::LoadError;
-use edgelag_scenario::{Scenario, Setting};
 
 /// A scenario with the files that it names. The engine reads nothing else.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ScenarioText {
     /// The name of its results, such as `quickstart`.
     pub(crate) name: String,
@@ -27,13 +27,8 @@ impl ScenarioText {
     }
 
     pub(crate) fn load(&self) -> Result<Scenario, LoadError> {
-        self.load_with(&[])
-    }
-
-    /// Loads the scenario with changes, as those of the command line.
-    pub(crate) fn load_with(&self, settings: &[Setting]) -> Result<Scenario, LoadError> {
         let open = |name: &str| self.open(name);
-        edgelag_scenario::load(&self.file_name(), self.text.as_bytes(), settings, &open)
+        edgelag_scenario::load(&self.file_name(), self.text.as_bytes(), &[], &open)
     }
 
     /// Opens a file that the scenario names. The loader puts the error into its own message.

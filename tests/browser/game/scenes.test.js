@@ -54,17 +54,17 @@ class Playthrough {
     const score = parseInt(await game.text("#say"));
     assert.ok(score >= GOOD_SCORE, `${score} points`);
 
+    await this.step("next", "Tap any cat.");
+    await this.animatedStep("NRT", "Why Tokyo? The copies have different ages.");
+    assert.equal(await game.count(".story li"), 3);
+
     await this.step("next", "1 reader in 61 waits");
     await input.slideToZero();
     await game.assertSays("Everybody waits");
   }
 
-  async rewindAndCut() {
+  async cutAndRepair() {
     const { game, input } = this;
-    await this.step("next", "Tap any cat.");
-    await this.animatedStep("NRT", "Why Tokyo? The copies have different ages.");
-    assert.equal(await game.count(".story li"), 3);
-
     await this.step("next", "Swipe across a cable");
     await input.cutSuggestedCable();
     await game.assertSays("Tokyo is cut off!");
@@ -128,7 +128,7 @@ for (const { name, screen, Input, skip } of PLAYTHROUGHS) {
     const game = await Game.open(t, "", options);
     const playthrough = new Playthrough(game, new Input(game), skip);
     await playthrough.guessAndTune();
-    await playthrough.rewindAndCut();
+    await playthrough.cutAndRepair();
     await playthrough.finishAndShare();
     game.assertQuiet();
   });

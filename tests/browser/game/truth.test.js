@@ -100,8 +100,8 @@ test("simulated readers fit the text and the line", async (t) => {
   await game.serve(t, "#keep");
 
   const claims = [
-    [60, "All see the dog after 60 seconds. About 1 reader in 61 waits"],
-    [10, "All see the dog after 10 seconds. About 1 reader in 11 waits"],
+    [60, "Everyone sees the dog after 60 seconds. About 1 reader in 61 waits"],
+    [10, "Everyone sees the dog after 10 seconds. About 1 reader in 11 waits"],
     [0, "Nobody sees the cat. Everybody waits"],
   ];
   for (const [ttl, claim] of claims) {
@@ -133,7 +133,7 @@ test("simulated readers fit the text and the line", async (t) => {
 // 20 seconds meet both goals, and the slider starts elsewhere.
 test("goals are marked done exactly when they hold", async (t) => {
   const game = await Game.open(t, "#keep");
-  await game.assertShows("#goals", "Goal: all see the dog");
+  await game.assertShows("#goals", "Goal: everyone sees the dog");
 
   for (const ttl of SLIDER_TTLS) {
     await game.setTtl(ttl);
@@ -141,7 +141,7 @@ test("goals are marked done exactly when they hold", async (t) => {
     const fast = ttl >= 9 ? "Done" : "Goal";
     assert.equal(
       await game.text("#goals"),
-      `${fresh}: all see the dog within 20 s ${fast}: at most 1 reader in 10 waits`,
+      `${fresh}: everyone sees the dog within 20 s ${fast}: at most 1 reader in 10 waits`,
     );
   }
 });

@@ -10,20 +10,20 @@ test("a page with the WebAssembly engine shows the same report as the server", a
   const files = { "mine.toml": repositoryFile("scenarios/quickstart.toml") };
   const playground = await Playground.open(t, { files });
 
-  async function reportAfterSliding() {
-    await playground.slide();
+  async function reportAfterChange() {
+    await playground.choose("Edge cache", "60 s TTL");
     return {
-      answer: await playground.first("#answer").innerHTML(),
-      evidence: await playground.first("#evidence").innerHTML(),
+      summary: await playground.first("#summary").innerHTML(),
+      evidence: await playground.first("#charts").innerHTML(),
     };
   }
 
-  const native = await reportAfterSliding();
+  const native = await reportAfterChange();
   assert.match(native.evidence, /<svg/);
 
   const engine = repositoryPath("target/wasm/engine.wasm");
   await playground.folder.run("play mine.toml -o page.html --engine", { args: [engine] });
   await playground.load(playground.folder.url("page.html"));
-  assert.deepEqual(await reportAfterSliding(), native);
+  assert.deepEqual(await reportAfterChange(), native);
   playground.assertEmptyConsole();
 });

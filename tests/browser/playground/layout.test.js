@@ -32,32 +32,24 @@ async function assertOnScreen(page, selector) {
   assert.ok(fits, `${selector} is off screen at ${page.url()}`);
 }
 
-test("a phone shows the slider and the summary together", async (t) => {
-  const playground = await Playground.open(t, { screen: DARK_PHONE });
-  const { page } = playground;
-  for (const name of ["quorum", "replica", "deployment", "failover", "cache"]) {
-    await playground.goTo(name);
-    await assertOnScreen(page, "[type=range]");
-    await assertOnScreen(page, "#answer h1");
-    await assertNothingClipped(page);
-  }
-
-  await playground.first("#controls summary").click();
-  await page.evaluate(() => scrollTo(0, 0));
-  await assertOnScreen(page, "#answer h1");
+test("a phone shows the controls and the summary together", async (t) => {
+  const { page } = await Playground.open(t, { screen: DARK_PHONE });
+  await assertOnScreen(page, ".control");
+  await assertOnScreen(page, "#summary");
+  await assertNothingClipped(page);
 });
 
 test("no panel is clipped on a phone", async (t) => {
   const playground = await Playground.open(t, { screen: DARK_PHONE });
   const { page } = playground;
   await playground.first("#charts-tab").click();
-  for (const content of ["#values .chart", "#world .map", "#text textarea"]) {
+  for (const content of ["#world .map", "#text textarea"]) {
     await page.keyboard.press("ArrowRight");
     await playground.first(content).waitFor();
     await assertNothingClipped(page);
   }
 
-  // This scenario has tiles and a wide table.
+  // This scenario has wide tables.
   await playground.goTo("partition");
   await page.locator("details").evaluateAll((all) => {
     for (const details of all) details.open = true;

@@ -1,5 +1,7 @@
 // The playground, backed by the program that serves it.
 
+import { readFileSync } from "node:fs";
+
 import { DESKTOP, Tab } from "../support/browser.js";
 import { Folder } from "../support/edgelag.js";
 
@@ -7,7 +9,7 @@ import { Folder } from "../support/edgelag.js";
 export const FINISHED = "html[data-state=finished]";
 
 export class Playground extends Tab {
-  /** Waits for the first run: of `mine.toml` if there are `files`, or else of the first starter. */
+  /** Waits for the first run: of `mine.toml` if there are `files`, or else of a new system. */
   static async open(t, { screen = DESKTOP, files } = {}) {
     const playground = await Playground.blank(t, screen);
     playground.folder = new Folder(files);
@@ -25,10 +27,26 @@ export class Playground extends Tab {
     await this.first(FINISHED).waitFor();
   }
 
-  /** Moves the first slider up one step with the keyboard, and waits for the result. */
-  async slide() {
-    await this.first("[type=range]").press("ArrowRight");
+  /** Clicks a choice of a control, and waits for the result. */
+  async choose(label, choice) {
+    const control = this.first(`#controls [data-label="${label}"]`);
+    if (await control.locator("select").count()) await control.selectOption(choice);
+    else await control.locator(`[value="${choice}"]`).click();
     await this.waitForRun();
+  }
+
+  async clickOnMap(location) {
+    await this.first(`#map [data-location="${location}"]:visible`).click();
+    await this.waitForRun();
+  }
+
+  /** The text of the file that a button downloads. */
+  async download(button) {
+    const [download] = await Promise.all([
+      this.page.waitForEvent("download"),
+      this.first(button).click(),
+    ]);
+    return readFileSync(await download.path(), "utf8");
   }
 
   /** Follows a link to a scenario, and waits for the result. */

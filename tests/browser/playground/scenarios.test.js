@@ -6,28 +6,19 @@ import { test } from "node:test";
 import { SMALL } from "../support/edgelag.js";
 import { Playground } from "./playground.js";
 
-test("the page opens with a few scenarios and one slider", async (t) => {
-  const playground = await Playground.open(t);
-  const starters = await playground.countVisible("[data-name]");
-  assert.ok(starters >= 4 && starters <= 6, `${starters} starters`);
-  assert.equal(await playground.countVisible("input"), 1);
-  assert.equal(await playground.countVisible("select, textarea, .world"), 0);
-  assert.equal(await playground.text("[aria-current=true]"), await playground.text("#title"));
-});
-
-test("a search finds a system, using only the keyboard", async (t) => {
+test("a search finds an example, using only the keyboard", async (t) => {
   const playground = await Playground.open(t);
   const { page } = playground;
   await playground.tabTo("browse", 10);
   await page.keyboard.press("Enter");
   assert.equal(await playground.focusedId(), "search");
-  assert.ok((await playground.countVisible("#groups summary")) >= 4);
+  assert.equal(await playground.countVisible("#groups summary"), 2);
   assert.equal(await playground.countVisible("#groups button"), 0);
 
-  await page.keyboard.type("failover postgres");
+  await page.keyboard.type("edge eight");
   assert.equal(await playground.text("#found"), "1 scenario found");
   await page.keyboard.press("Enter");
-  await page.waitForURL(/#postgres-failover$/);
+  await page.waitForURL(/#quickstart$/);
   await playground.waitForRun();
   assert.equal(await playground.focusedId(), "browse");
   assert.equal(await playground.countVisible("dialog"), 0);
@@ -49,7 +40,7 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
 
   await edit(valid.replace("replicas =", "replcas ="));
   await playground.waitForText("#errors button", "Line 12");
-  assert.equal(await playground.text("#answer"), "");
+  assert.equal(await playground.text("#summary"), "");
 
   await playground.first("#errors button").click();
   assert.equal(await playground.focusedId(), "editor");
@@ -64,6 +55,6 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
 test("a scenario can refer to other files", async (t) => {
   const files = { "base.toml": SMALL, "mine.toml": 'extends = "base.toml"\ntrials = 3\n' };
   const playground = await Playground.open(t, { files });
-  assert.equal(await playground.text("#state"), "Simulated in 3 trials");
+  assert.match(await playground.text(".setup"), /3 trials/);
   playground.assertQuiet();
 });

@@ -13,10 +13,10 @@ use plotters::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::callouts::{Callout, Callouts};
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
+use super::canvas::{Canvas, Draw, Drawn, Tooltip, at_most, rows};
 use super::layout::{Frame, Point, frames_along};
 use super::legend::{HALF_SYMBOL, Legend};
-use super::style::{GROUND, INK, PX, SEA, Tone, WIDTH};
+use super::style::{GROUND, INK, PX, SEA, SOFT, Tone, WIDTH};
 use super::typography::{Font, Label};
 use super::values::Value;
 use geometry::{Degrees, Projection};
@@ -52,6 +52,9 @@ pub(crate) struct MapLocation {
     /// Whether a partition separates it from the others.
     pub(crate) is_cut_off: bool,
     pub(crate) value: Option<Value>,
+    /// How the value compares with an earlier run.
+    #[serde(skip)]
+    pub(crate) change: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
@@ -94,7 +97,11 @@ impl Draw for Map {
             marker.draw(canvas)?;
 
             let area = Frame::around(marker.at, radius);
-            canvas.tooltip(area, location.description());
+            canvas.tooltips.push(Tooltip {
+                frame: area,
+                text: location.description(),
+                location: Some(location.name.clone()),
+            });
             if marker.is_dot {
                 callouts.avoided.push(area);
             } else {
@@ -219,8 +226,8 @@ impl Map {
         }
 
         let points_where = |is_cut_off: bool| {
-            let located =
-                zip(self.locations(), points).filter(|(it, _)| it.is_cut_off == is_cut_off);
+            let in_use = zip(self.locations(), points).filter(|(it, _)| !it.components.is_empty());
+            let located = in_use.filter(|(it, _)| it.is_cut_off == is_cut_off);
             located.map(|(_, &at)| at).collect_vec()
         };
         if let Some(side) = geometry::side(&points_where(true), &points_where(false), frame) {
@@ -303,11 +310,21 @@ impl MapLocation {
     fn label(&self) -> Vec<Label> {
         const ROOM: i32 = WIDTH * 2 / 5;
 
-        let mut lines = Font::regular(INK).wrap(&self.name, ROOM, 2);
+        let ink = if self.components.is_empty() {
+            SOFT
+        } else {
+            INK
+        };
+        let mut lines = Font::regular(ink).wrap(&self.name, ROOM, 2);
         lines.extend(
             self.value
                 .iter()
                 .map(|it| Font::bold(INK).fit(&it.text, ROOM)),
+        );
+        lines.extend(
+            self.change
+                .iter()
+                .map(|it| Font::regular(Tone::New.ink()).fit(it, ROOM)),
         );
         lines.extend(Font::bold(Tone::Failed.ink()).wrap(&self.faults.join(", "), ROOM, 2));
         lines

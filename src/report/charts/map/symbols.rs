@@ -93,7 +93,7 @@ impl Marker<'_> {
             }
         };
 
-        if self.is_dot {
+        if self.is_dot || self.components.is_empty() {
             let color = if self.has(Component::Cache) {
                 Tone::Old
             } else {

@@ -6,6 +6,7 @@
 mod comparison;
 mod distributions;
 pub(crate) mod impact;
+mod interactive;
 mod map;
 pub(crate) mod single_run;
 mod source;
@@ -82,7 +83,7 @@ impl Illustrations {
 
         if run.is_single() {
             all.charts.extend(distributions::causes(&source));
-            all.tiles = single_run::tiles(run);
+            all.tiles = single_run::tiles(&source);
             all.request_paths = single_run::request_paths(&source);
             all.by_location = single_run::by_location(&source);
         }

@@ -10,11 +10,12 @@ use edgelag_model::case::{Figure, Measure, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::source::Source;
+use crate::charts::values::Value;
 use crate::summary::names::clients;
 use crate::summary::setup::{cache_rules, policy_in_words, rate};
 use crate::summary::sheet::{Role, Sheet};
 use crate::summary::text::counted;
-use crate::summary::{DecidedRun, Mark, Table, TableCell, TableColumn, TableRow};
+use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
 use crate::text::format::capitalised;
 use crate::text::numbers::{limit, percent};
 
@@ -35,7 +36,11 @@ const BY_LOCATION: [Figure; 6] = [
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Tile {
     pub(crate) label: String,
-    pub(crate) value: TableCell,
+    pub(crate) value: Value,
+    pub(crate) mark: Option<Mark>,
+    /// How it compares with an earlier run.
+    #[serde(skip)]
+    pub(crate) change: Option<String>,
     /// Its threshold, such as `< 5 s`.
     pub(crate) threshold: Option<String>,
 }
@@ -62,20 +67,21 @@ pub(crate) struct Hop {
     pub(crate) to: Stop,
 }
 
-pub(super) fn tiles(run: &DecidedRun) -> Vec<Tile> {
+pub(super) fn tiles(source: &Source) -> Vec<Tile> {
+    let run = source.run;
     let mut tiles = Vec::new();
     for series in Sheet::headline(run).series {
         let cell = &series.cells[0];
         let value = cell.value.as_ref().ok();
-        let interval = value.map(|it| run.interval_text(series.figure(), it));
 
         tiles.push(Tile {
             label: capitalised(&run.title(&cell.selection, value)),
-            value: TableCell {
+            value: Value {
                 text: run.cell_text(cell),
-                mark: cell.status.map(Mark::from),
-                interval: interval.unwrap_or_default(),
+                ..source.cell(&series, 0).unwrap_or_default()
             },
+            mark: cell.status.map(Mark::from),
+            change: None,
             threshold: match series.role {
                 Role::Threshold(goal) => Some(limit(goal)),
                 _ => None,
@@ -84,7 +90,7 @@ pub(super) fn tiles(run: &DecidedRun) -> Vec<Tile> {
     }
 
     // A threshold that does not pass must not be the one that is left out.
-    tiles.sort_by_key(|it| !matches!(it.value.mark, Some(Mark::Fail | Mark::Inconclusive)));
+    tiles.sort_by_key(|it| !matches!(it.mark, Some(Mark::Fail | Mark::Inconclusive)));
     tiles.truncate(MAX_TILES);
     tiles
 }

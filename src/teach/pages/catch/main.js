@@ -39,17 +39,17 @@ const SCENES = {
     play: playRain,
     lessons: ["01-how-eventual"],
   },
-  keep: {
-    title: "How long to remember",
-    view: "chart",
-    play: playKeep,
-    lessons: ["05-what-a-ttl-costs", "06-which-ttl"],
-  },
   why: {
     title: "Rewind",
     view: "map",
     play: playWhy,
     lessons: ["07-do-tiers-add", "10-ttl-purge-or-both"],
+  },
+  keep: {
+    title: "How long to remember",
+    view: "chart",
+    play: playKeep,
+    lessons: ["05-what-a-ttl-costs", "06-which-ttl"],
   },
   cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
   mend: { title: "Repair the cable", view: "map", play: playMend, lessons: ["11-partition"] },

@@ -41,11 +41,6 @@ export function s(name, attributes = {}, ...children) {
   return fill(document.createElementNS(SVG, name), attributes, children);
 }
 
-/** A name from the scenario, isolated from the surrounding text direction. */
-export function bdi(text) {
-  return h("bdi", {}, text);
-}
-
 const pen = document.createElement("canvas").getContext("2d");
 
 /** The width of a text in charts, in pixels. */

@@ -1,10 +1,10 @@
 // The scenario in the address of the page, so that a link shows the same results.
 //
-// `#cache` is a scenario of the library, and `#my-scenario~DATA` another one, compressed.
+// `#quickstart` is a scenario of the library, and `#my-scenario~DATA` another one, compressed.
 // `&present=3` may follow.
 
-/** The limit of the command. A short link could otherwise unpack to gigabytes. */
-const SCENARIO_BYTES = 4 << 20;
+/** A short link could otherwise unpack to more than the editor can lay out. */
+const SCENARIO_BYTES = 64 << 10;
 
 /** Passes bytes through a stream that packs or unpacks them. */
 async function transformed(bytes, stream) {
@@ -12,7 +12,7 @@ async function transformed(bytes, stream) {
   const limit = new TransformStream({
     transform(chunk, controller) {
       size += chunk.length;
-      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 4 MiB");
+      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 64 KiB");
       controller.enqueue(chunk);
     },
   });
@@ -39,6 +39,8 @@ export async function addressOf({ name, text }, library) {
   if (library.get(name)?.text === text) return start;
 
   const bytes = new TextEncoder().encode(text);
+  if (bytes.length > SCENARIO_BYTES) return "#too-long-for-a-link";
+
   const packed = await transformed(bytes, new CompressionStream("deflate-raw"));
   return `${start}~${toBase64Url(packed)}`;
 }

@@ -1,154 +1,92 @@
-// Sliders and switches for the settings of the scenario. src/teach/playground/controls/ finds them.
+// The controls of the builder and of the lessons.
+//
+// A control has a `label` and a `kind`: "radio", "checkbox" or "select" with `choices`, or "number"
+// with a `value`. If it is `disabled`, that is the reason. src/teach/playground/builder/ makes them.
 
-import { bdi, h } from "../common/dom.js";
-import { counted } from "../common/format.js";
+import { h } from "../common/dom.js";
 
-/** Further controls are shown on request, unless the scenario names those to show. */
-const FIRST_CONTROLS = 3;
+/** The element of a control. It calls `onChoose` with the label of a choice, or with a number. */
+export function controlElement(control, onChoose) {
+  const { label, kind, disabled } = control;
+  const attributes = {
+    class: `control ${kind}`,
+    "data-label": label,
+    onchange: (event) => onChoose(event.target.value),
+  };
 
-/** The value that a control has at present. */
-export function presentChoice(control) {
-  return control.choices[control.at];
-}
-
-export function isSwitch(control) {
-  return control.kind === "switch";
-}
-
-/** The label of a control, with its namespace, clients or fault if the label is not enough. */
-export function nameOfControl(control, all) {
-  const isAmbiguous = all.some((other) => other !== control && other.label === control.label);
-  return isSwitch(control) || isAmbiguous ? `${control.label} "${control.owner}"` : control.label;
-}
-
-/**
- * Adds the choices of earlier texts to a control. Otherwise a value that is not among the usual
- * ones would disappear with the first move of its slider.
- */
-function withEarlierChoices(control, earlier) {
-  const bySize = new Map([...earlier, ...control.choices].map((choice) => [choice.size, choice]));
-  const choices = [...bySize.values()].sort((a, b) => a.size - b.size);
-  return { ...control, choices, at: choices.indexOf(presentChoice(control)) };
-}
-
-class Switch {
-  constructor(control, name, onMove) {
-    this.control = control;
-    this.input = h("input", {
-      type: "checkbox",
-      role: "switch",
-      "data-path": control.path,
-      onchange: () => onMove(this.control, Number(this.input.checked), true),
-    });
-    this.element = h("label", { class: "control switch" }, this.input, bdi(name));
+  if (disabled)
+    return h("fieldset", attributes, h("legend", {}, label), h("p", { class: "fine" }, disabled));
+  if (kind === "select") return h("label", attributes, h("span", {}, label), choiceMenu(control));
+  if (kind === "number") {
+    const input = h("input", { type: "number", min: 0, step: "any", value: control.value });
+    return h("label", attributes, h("span", {}, label), input);
   }
 
-  update(control) {
-    this.control = control;
-    this.input.checked = control.at === 1;
-  }
+  const buttons = control.choices.map((choice) => choiceButton(control, choice));
+  return h("fieldset", attributes, h("legend", {}, label), buttons);
 }
 
-class Slider {
-  constructor(control, name, onMove) {
-    this.control = control;
-    const move = (isFinal) => {
-      this.showValue();
-      onMove(this.control, Number(this.input.value), isFinal);
-    };
-
-    const id = `set-${control.path}`;
-    this.input = h("input", {
-      type: "range",
-      id,
-      min: 0,
-      step: 1,
-      "data-path": control.path,
-      oninput: () => move(false),
-      onchange: () => move(true),
-    });
-    this.output = h("output", { for: id, "aria-hidden": "true" });
-
-    const heading = h("div", { class: "heading" }, h("label", { for: id }, bdi(name)), this.output);
-    this.element = h("div", { class: "control" }, heading, this.input);
-  }
-
-  /** A slider that `isAhead` of the scenario stays where the hand has it. */
-  update(control, isAhead) {
-    this.control = control;
-    this.input.max = control.choices.length - 1;
-    if (isAhead) return;
-
-    this.input.value = control.at;
-    this.showValue();
-  }
-
-  showValue() {
-    const { label } = this.control.choices[Number(this.input.value)];
-    this.output.textContent = label;
-    this.input.setAttribute("aria-valuetext", label);
-  }
+function choiceButton(control, { label, hint, is_selected }) {
+  const input = h("input", {
+    type: control.kind,
+    name: control.label,
+    value: label,
+    checked: is_selected,
+  });
+  return h("label", {}, input, h("span", {}, label, hint && h("small", {}, hint)));
 }
 
+function choiceMenu({ choices }) {
+  const options = choices.map(({ label, is_selected }) =>
+    h("option", { selected: is_selected }, label),
+  );
+  const hasSelection = choices.some((choice) => choice.is_selected);
+  return h(
+    "select",
+    {},
+    !hasSelection && h("option", { selected: true, disabled: true }, "Choose…"),
+    options,
+  );
+}
+
+/** The builder's controls, which follow the scenario. */
 export class Controls {
-  /** By path, each `Slider` and `Switch`. */
-  rows = new Map();
+  /** By label, the JSON of the control that each element shows. */
+  shown = new Map();
 
-  /** `onMove(control, at, isFinal)` receives each new position, also while a slider moves. */
-  constructor(host, { onMove }) {
+  /** Calls `onChoose(control, choice)` with the labels of both. */
+  constructor(host, { onChoose }) {
     this.host = host;
-    this.onMove = onMove;
+    this.onChoose = onChoose;
   }
 
-  clear() {
-    this.rows.clear();
-    this.host.replaceChildren();
+  /** Replaces only the elements that differ, so that a half-typed number or an open menu stays. */
+  show(controls) {
+    for (const element of this.host.querySelectorAll(".control")) {
+      if (!controls.some(({ label }) => label === element.dataset.label)) element.remove();
+    }
+
+    for (const [position, control] of controls.entries()) {
+      const old = this.host.children[position] ?? null;
+      const json = JSON.stringify(control);
+      if (old?.dataset.label !== control.label) this.host.insertBefore(this.create(control), old);
+      else if (this.shown.get(control.label) !== json) replaceWithFocus(old, this.create(control));
+      this.shown.set(control.label, json);
+    }
   }
 
-  /**
-   * Shows the controls of a checked text, and returns them with the choices of earlier texts.
-   * `movingPath` is that of a slider which is ahead of the text.
-   */
-  show(found, movingPath) {
-    const controls = found.map((control) => {
-      const earlier = this.rows.get(control.path)?.control.choices ?? [];
-      return withEarlierChoices(control, earlier);
+  create(control) {
+    return controlElement(control, (choice) => {
+      // The element is now ahead of the scenario, which may reject the choice.
+      this.shown.delete(control.label);
+      this.onChoose(control.label, choice);
     });
-
-    // If only values have changed, the rows stay, so that a slider keeps the focus.
-    const hasSameRows =
-      controls.length === this.rows.size && controls.every(({ path }) => this.rows.has(path));
-    if (!hasSameRows) this.createRows(controls);
-
-    for (const control of controls) {
-      this.rows.get(control.path).update(control, control.path === movingPath);
-    }
-    return controls;
   }
+}
 
-  createRows(controls) {
-    this.clear();
-    for (const control of controls) {
-      const Row = isSwitch(control) ? Switch : Slider;
-      this.rows.set(control.path, new Row(control, nameOfControl(control, controls), this.onMove));
-    }
-
-    const elements = [...this.rows.values()].map((row) => row.element);
-    const count = controls.filter((control) => control.is_named).length || FIRST_CONTROLS;
-    const others = elements.slice(count);
-
-    if (!controls.slice(0, count).every(isSwitch)) {
-      const which = count === 1 ? "the" : "a";
-      this.host.append(
-        h("p", { id: "invitation" }, `Move ${which} slider, and the answer changes.`),
-      );
-    }
-    this.host.append(...elements.slice(0, count));
-    if (others.length > 0) {
-      // On a phone, the answer would cover the opened sliders.
-      const ontoggle = (event) => event.target.scrollIntoView({ block: "nearest" });
-      const summary = h("summary", {}, counted(others.length, "more setting"));
-      this.host.append(h("details", { ontoggle }, summary, ...others));
-    }
-  }
+function replaceWithFocus(old, element) {
+  const inputs = (parent) => [...parent.querySelectorAll("input, select")];
+  const position = inputs(old).indexOf(document.activeElement);
+  old.replaceWith(element);
+  inputs(element)[position]?.focus({ preventScroll: true });
 }

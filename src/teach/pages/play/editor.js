@@ -19,6 +19,9 @@ const TOKENS = new RegExp(
 
 /** A line as coloured elements. */
 function coloured(line) {
+  // The patterns take quadratic time, and a link can hold any text.
+  if (line.length > 500) return [line];
+
   const parts = [];
   let end = 0;
   for (const match of line.matchAll(TOKENS)) {

@@ -1,6 +1,7 @@
 // The task of a lesson: a row of buttons for each setting, and the goals that follow them.
 
 import { h } from "../common/dom.js";
+import { controlElement } from "./controls.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
 
 const GOAL_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
@@ -10,7 +11,7 @@ export class LessonTask {
   outcomes = new Map();
   isRunning = false;
 
-  /** Runs the settings of the story at once. Calls `onSolved()` when all goals are met. */
+  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all goals are met. */
   constructor(lesson, engine, { onSolved }) {
     this.lesson = lesson;
     this.engine = engine;
@@ -34,20 +35,11 @@ export class LessonTask {
   }
 
   control({ label, choices, start }, position) {
-    const button = (choice) => {
-      const radio = h("input", {
-        type: "radio",
-        name: `control-${position}`,
-        value: choice.label,
-        checked: choice.label === start,
-        onchange: () => {
-          this.choices[position] = choice.label;
-          this.update();
-        },
-      });
-      return h("label", {}, radio, h("span", {}, choice.label));
-    };
-    return h("fieldset", {}, h("legend", {}, label), choices.map(button));
+    const marked = choices.map((choice) => ({ ...choice, is_selected: choice.label === start }));
+    return controlElement({ label, kind: "radio", choices: marked }, (choice) => {
+      this.choices[position] = choice;
+      this.update();
+    });
   }
 
   /** Shows the outcome of the present choices. Of several quick clicks, only the last one runs. */
@@ -91,10 +83,10 @@ export class LessonTask {
     // The chart of the story's settings already stands beside the finding.
     const chart = lessonChart(isStart ? null : outcome.chart);
     const verdict = outcome.verdict.map((sentence) => h("p", { class: "fine" }, sentence));
-    const summary = h("summary", {}, "What ", h("code", {}, "edgelag run"), " answers");
+    const summary = h("summary", {}, "What ", h("code", {}, "edgelag run"), " says");
     this.evidence.replaceChildren(...chart, h("details", {}, summary, verdict));
 
-    if (outcome.is_solved) this.onSolved();
+    if (outcome.is_solved) this.onSolved(outcome);
   }
 }
 
@@ -104,7 +96,7 @@ function taskStatus(outcome, isStart) {
 }
 
 function goalItem({ label, value, limit, status, interval }) {
-  const doubt = interval && `The 95 % interval is ${interval}. `;
+  const doubt = interval && `The 95% CI is ${interval}. `;
   return h(
     "li",
     { "data-status": status },

@@ -98,14 +98,17 @@ export class Lessons {
     const { lesson } = this;
     this.feedback = h("div", { id: "feedback", role: "status" });
     this.playback = h("div");
+    this.fixedPlayback = h("div", { id: "fixed" });
     const formula = h("div");
     const chart = h("div");
 
     // The first run of the task has the settings of the story. It ends while the student reads.
     const task = new LessonTask(lesson, this.simulator, {
-      onSolved: () => {
+      onSolved: ({ text }) => {
         this.host.classList.add("solved");
         markSolved(lesson.name);
+        if (lesson.moments)
+          this.replay(this.fixedPlayback, text, { heading: "The same events with your fix" });
       },
     });
     task.startOutcome.then((outcome) => {
@@ -172,6 +175,7 @@ export class Lessons {
       h("h2", {}, "Summary"),
       paragraphs(summary),
       paragraphs(guarantee),
+      this.fixedPlayback,
       h("p", { class: "onward" }, buttons),
     );
   }
@@ -197,22 +201,40 @@ export class Lessons {
     byId("figure").focus();
   }
 
+  /** Replays the events of the lesson with the settings in `text`. Fixes would solve the task. */
+  replay(element, text, words) {
+    const ask = (request) => this.simulator.ask(request);
+    showPlayback(element, { name: this.lesson.name, text }, ask, { hasFixes: false, ...words });
+  }
+
   /** Shows the answer, after a prediction or without one. */
   reveal() {
     if (this.isRevealed) return;
     this.isRevealed = true;
     this.host.classList.add("revealed");
 
-    if (this.lesson.moments) {
-      const subject = this.lesson.map_subject.trim();
-      const subtitle = `${subject} Whatever you choose, the map keeps the settings of the story.`;
-
-      // Fixes would solve the task.
-      const ask = (request) => this.simulator.ask(request);
-      showPlayback(this.playback, { scenario: this.lesson }, ask, { hasFixes: false, subtitle });
+    const { lesson } = this;
+    if (lesson.moments) {
+      const words = {
+        heading: "What happened",
+        subtitle: lesson.map_subject.trim(),
+        narration: narrationOf(lesson),
+      };
+      this.replay(this.playback, lesson.text, words);
     }
     this.onReveal();
   }
+}
+
+/** The moments of a lesson, such as "8.619 s: Jonas sees the seat as sold." */
+function narrationOf({ moments }) {
+  return moments
+    .trim()
+    .split(/\n\s*\n/)
+    .map((moment) => {
+      const [, time, text] = moment.match(/^([\d.]+) s: (.*)/s);
+      return { at: Number(time), text };
+    });
 }
 
 function predictionOption({ text }, position) {

@@ -1,4 +1,4 @@
-// The scenarios of the page: a few that are always in sight, and a dialog that finds any other.
+// The scenarios of the page: its lessons and examples, and the dialog that lists them.
 
 import { byId, h } from "../common/dom.js";
 import { counted } from "../common/format.js";
@@ -7,19 +7,19 @@ import { solvedLessons } from "./lessons.js";
 /** An entry has `name`, `title` and `text`, and most have a sentence in `about`. */
 export class Library {
   /** The argument is the `Library` of src/teach/playground/library.rs. */
-  constructor({ starters, lessons, examples, systems }) {
-    this.starters = starters;
+  constructor({ start, lessons, examples, presets }) {
+    this.start = { name: "my-system", text: start };
     this.lessons = lessons.map((lesson) => ({ ...lesson, text: lesson.scenario }));
-    this.systems = systems.flatMap((family) => family.entries);
+    this.presets = presets.map(([name, about]) => ({ name, about }));
     this.groups = [
       { title: "Lessons", entries: this.lessons },
-      { title: "Examples", entries: [...starters, ...examples] },
-      ...systems,
+      { title: "Examples", entries: examples },
     ];
   }
 
   get(name) {
-    return this.groups.flatMap((group) => group.entries).find((entry) => entry.name === name);
+    const entries = this.groups.flatMap((group) => group.entries);
+    return [this.start, ...entries].find((entry) => entry.name === name);
   }
 
   isLesson(name) {
@@ -40,9 +40,7 @@ export class Chooser {
     this.onChoose = onChoose;
     this.dialog = byId("library");
 
-    const starters = library.starters.map(({ name, title }) => this.button(name, title));
-    byId("starters").prepend(...starters);
-
+    byId("restart").addEventListener("click", () => onChoose(library.start.name));
     byId("browse").addEventListener("click", () => this.openDialog());
     byId("close").addEventListener("click", () => this.dialog.close());
     byId("search").addEventListener("input", () => this.showGroups());
@@ -51,13 +49,6 @@ export class Chooser {
       // The content fills the dialog, so this is a click on the backdrop.
       if (event.target === this.dialog) this.dialog.close();
     });
-  }
-
-  /** Marks the open scenario among those in sight. */
-  mark(name) {
-    for (const button of byId("starters").querySelectorAll("[data-name]")) {
-      button.setAttribute("aria-current", String(button.dataset.name === name));
-    }
   }
 
   openDialog() {

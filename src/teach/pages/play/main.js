@@ -13,7 +13,7 @@ import { themeButton } from "./theme.js";
 
 /** The scenario to open: that of the address, that of the command, or the first one of the page. */
 async function firstScenario(library, given, isPresented) {
-  const wanted = (await scenarioAt(location.hash, library)) ?? given ?? library.starters[0];
+  const wanted = (await scenarioAt(location.hash, library)) ?? given ?? library.start;
 
   // Only lessons can be presented.
   if (isPresented && !library.isLesson(wanted.name)) return library.lessons[0];
@@ -28,7 +28,7 @@ async function main() {
   const library = new Library(parse("library.json"));
 
   const playground = new Playground(parts, library);
-  new Completion(playground.editor, parse("schema.json"), library.systems);
+  new Completion(playground.editor, parse("schema.json"), library.presets);
   addSharing(playground);
   themeButton();
   addEventListener("hashchange", () => playground.followAddress());

@@ -14,6 +14,7 @@ use crate::playground::{ScenarioText, library};
 
 const STYLE: &str = concat!(
     include_str!("play.css"),
+    include_str!("controls.css"),
     include_str!("library.css"),
     include_str!("editor.css"),
     include_str!("lessons.css"),
@@ -21,7 +22,7 @@ const STYLE: &str = concat!(
     include_str!("../playback/world.css"),
 );
 
-/// The page. It opens with the scenario `start`, or else with the first one of the library.
+/// The page. It opens with the scenario `start`, or else with the builder's own.
 pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
     let script = script::link("play/main.js");
     let style = [THEME, &Excerpt::style_sheet(), STYLE].concat();
@@ -59,7 +60,7 @@ fn json(value: &impl Serialize) -> String {
 
 fn body() -> Markup {
     html! {
-        a .skip href="#results" { "Skip to the answer" }
+        a .skip href="#results" { "Skip to the results" }
         (header())
         noscript { p .notice { "The playground needs JavaScript." } }
         div #app { (setup()) (results()) }
@@ -78,51 +79,52 @@ fn header() -> Markup {
     html! {
         header #top {
             p .brand { b { "edgelag" } " playground" }
+            nav .buttons aria-label="Scenarios" {
+                button #restart type="button" { "New system" }
+                button #browse type="button" aria-haspopup="dialog" { "Lessons and examples" }
+            }
             div .buttons {
                 button #present type="button"
                     title="For a projector; arrow keys turn the pages" hidden { "Present" }
                 button #share type="button" { "Copy link" }
                 button #theme type="button" hidden { "Dark" }
             }
-            nav #starters aria-label="Scenarios" {
-                button #browse type="button" aria-haspopup="dialog" { "Lessons and all scenarios…" }
-            }
             p #shared .fine role="status" {}
         }
     }
 }
 
-/// The question, and what the reader can change.
+/// What the reader can change.
 fn setup() -> Markup {
     html! {
         section #setup aria-label="Scenario" {
             h1 #title dir="auto" { "edgelag" }
-            p #question dir="auto" {}
             div #controls {}
+            p #no-controls .fine {
+                "The controls work on a single system with one namespace. "
+                "To change this scenario, edit its file."
+            }
         }
     }
 }
 
-/// The answer, and below it one panel at a time.
+/// The summary, and below it one panel at a time.
 fn results() -> Markup {
     html! {
         main #results tabindex="-1" {
-            div #status { p #state { "Starting…" } }
             div #outcome {
-                div #answer .report aria-live="polite" aria-atomic="true" {}
+                p #state { "Starting…" }
+                div #summary .report aria-live="polite" aria-atomic="true" {}
                 ul #errors role="status" {}
+                p #rejection .notice role="alert" {}
             }
-            p #before dir="auto" {}
-            ul #warnings {}
             div #panels {
                 div .tabs role="tablist" aria-label="Details" {
-                    (tab("charts", "Charts"))
-                    (tab("values", "All values"))
-                    (tab("world", "Playback"))
+                    (tab("charts", "Map and charts"))
+                    (tab("world", "Replay a write"))
                     (tab("text", "Scenario file"))
                 }
                 (panel("charts", &charts()))
-                (panel("values", &html! {}))
                 (panel("world", &html! {}))
                 (panel("text", &editor()))
             }
@@ -140,7 +142,10 @@ fn panel(id: &str, content: &Markup) -> Markup {
 
 fn charts() -> Markup {
     html! {
-        div #evidence .report {}
+        div #tiles .report {}
+        div #map-tool {}
+        div #map .report {}
+        div #details .report {}
         p #downloads .fine {
             "Download the "
             button #html .as-link type="button" { "report" }
@@ -154,7 +159,7 @@ fn charts() -> Markup {
 fn editor() -> Markup {
     html! {
         p .fine {
-            "The answer follows your edits. Ctrl + Space lists the possible keys and values. "
+            "The results follow your edits. Ctrl + Space lists the possible keys and values. "
             button #toml .as-link type="button" { "Download the file" }
             " for " code { "edgelag run" } "."
         }
@@ -164,10 +169,10 @@ fn editor() -> Markup {
 
 fn library_dialog() -> Markup {
     html! {
-        dialog #library aria-label="Lessons and all scenarios" {
+        dialog #library aria-label="Lessons and examples" {
             div .search {
                 input #search type="search" aria-label="Search" autocomplete="off" autofocus
-                    placeholder="Search: Redis, CDN…";
+                    placeholder="Search: quorum, cache…";
                 button #close type="button" { "Close" }
             }
             p #found .fine role="status" {}

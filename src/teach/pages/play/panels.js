@@ -1,16 +1,16 @@
-// The panels below the answer. One is open at a time, and costly ones are only drawn then.
+// The panels below the summary. One is open at a time, and costly ones are only drawn then.
 
 import { byId } from "../common/dom.js";
 
 export class Panels {
   /** The id of the open panel. */
   selected = null;
-  /** The finished run of the present scenario; null while there is none. */
-  run = null;
+  /** The current scenario once its run has finished; otherwise null. */
+  scenario = null;
   /** By id, the text of the scenario that a panel shows. */
   drawn = new Map();
 
-  /** `drawers` has, by id, the function that draws a panel for a finished run. */
+  /** `drawers` has, by id, the function that draws a panel for a scenario. */
   constructor(host, drawers) {
     this.drawers = drawers;
     this.tabs = [...host.querySelectorAll("[role=tab]")];
@@ -23,7 +23,7 @@ export class Panels {
 
   /** Begins another scenario, with one panel open. */
   clear(id) {
-    this.run = null;
+    this.scenario = null;
     this.drawn.clear();
     byId("world").replaceChildren();
     this.choose(id);
@@ -51,22 +51,22 @@ export class Panels {
     tab.focus();
   }
 
-  show(run) {
-    this.run = run;
+  show(scenario) {
+    this.scenario = scenario;
     this.draw();
   }
 
   /** The scenario has changed, so nothing is drawn until its run has finished. */
   outdate() {
-    this.run = null;
+    this.scenario = null;
   }
 
   draw() {
-    const { run, selected } = this;
-    if (!run || this.drawn.get(selected) === run.scenario.text) return;
+    const { scenario, selected } = this;
+    if (!scenario || this.drawn.get(selected) === scenario.text) return;
 
-    this.drawn.set(selected, run.scenario.text);
-    this.drawers[selected]?.(run);
+    this.drawn.set(selected, scenario.text);
+    this.drawers[selected]?.(scenario);
   }
 }
 

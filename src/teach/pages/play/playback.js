@@ -1,11 +1,14 @@
-// The panel "Playback": one key of one trial on a map, with explanations of its stale reads.
+// The panel "Replay a write": one key of one trial on a map, with explanations of its stale reads.
 
 import { h } from "../common/dom.js";
 import { createWorld } from "../playback/world.js";
 
-/** Records a trial of a run's scenario, and shows it. `ask(request)` asks the engine. */
-export async function showPlayback(panel, run, ask, { hasFixes = true, subtitle = null } = {}) {
-  const { name, text } = run.scenario;
+/**
+ * Records a trial of a scenario, and shows it. `ask(request)` asks the engine. The `options` are
+ * `hasFixes` and those of `createWorld`.
+ */
+export async function showPlayback(panel, { name, text }, ask, options = {}) {
+  const { hasFixes = true, ...words } = options;
   const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
   panel.replaceChildren(waiting);
 
@@ -19,7 +22,7 @@ export async function showPlayback(panel, run, ask, { hasFixes = true, subtitle 
   }
 
   const world = h("div");
-  const why = h("div", { id: "why", "aria-live": "polite" });
+  const why = h("div", { class: "explanation", "aria-live": "polite" });
   panel.replaceChildren(world, why);
 
   // The map needs the width of its place.
@@ -27,7 +30,7 @@ export async function showPlayback(panel, run, ask, { hasFixes = true, subtitle 
   if (!world.isConnected) return;
 
   const explain = (read) => ask({ request: "explain", name, text, ...read });
-  createWorld(world, recording, { onSelect: explainer(why, explain, hasFixes), subtitle });
+  createWorld(world, recording, { onSelect: explainer(why, explain, hasFixes), ...words });
 
   // In a presentation, the space bar plays.
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();

@@ -3,16 +3,15 @@
 import { byId } from "../common/dom.js";
 import { createEngine } from "../engine/engine.js";
 import { addressOf, scenarioAt } from "./address.js";
-import { AnswerView } from "./answer.js";
-import { Comparison } from "./comparison.js";
 import { Controls } from "./controls.js";
 import { Editor, errorList } from "./editor.js";
 import { Lessons } from "./lessons.js";
 import { Chooser } from "./library.js";
+import { addMapTool } from "./map_tool.js";
 import { Panels } from "./panels.js";
 import { showPlayback } from "./playback.js";
 import { Presentation } from "./presentation.js";
-import { LONG_SECONDS, Runs } from "./runs.js";
+import { Results } from "./results.js";
 
 /** The text is checked after a pause of this many milliseconds in the typing. */
 const TYPING_PAUSE = 200;
@@ -20,9 +19,9 @@ const TYPING_PAUSE = 200;
 export class Playground {
   /** The `name` and `text` of the present scenario, which may be invalid. */
   scenario = null;
-  /** The position of a control that the scenario does not have yet. */
-  pendingMove = null;
-  isMoving = false;
+  /** Changes of the scenario take turns, so that each builds on the one before it. */
+  queue = Promise.resolve();
+  queued = 0;
   typingTimer = null;
 
   constructor(parts, library) {
@@ -32,22 +31,19 @@ export class Playground {
     const explainer = createEngine(parts);
     const ask = (request) => explainer.ask(request);
 
-    this.runs = new Runs(createEngine(parts), {
-      onRun: (run) => this.receive(run),
+    this.results = new Results(createEngine(parts), {
+      onFinished: (scenario) => this.panels.show(scenario),
       onFailure: (message) => this.showErrors([{ message }]),
     });
     this.chooser = new Chooser(library, { onChoose: (name) => this.choose(name) });
     this.editor = new Editor(byId("code"), { onEdit: (text) => this.type(text) });
-    this.controls = new Controls(byId("controls"), {
-      onMove: (control, at, isFinal) => this.move({ control, at, isFinal }),
+    this.panels = new Panels(byId("panels"), {
+      world: (scenario) => showPlayback(byId("world"), scenario, ask),
     });
 
-    this.answer = new AnswerView();
-    this.comparison = new Comparison(byId("values"), createEngine(parts), this.checker);
-    this.panels = new Panels(byId("panels"), {
-      values: (run) => this.comparison.show(run),
-      world: (run) => showPlayback(byId("world"), run, ask),
-    });
+    const onChoose = (control, choice) => this.enqueue(() => this.applyChoice(control, choice));
+    this.controls = new Controls(byId("controls"), { onChoose });
+    addMapTool({ onChoose });
 
     this.lessons = new Lessons(byId("lesson"), library.lessons, {
       simulator: explainer,
@@ -69,112 +65,82 @@ export class Playground {
     if (this.presentation.isOn) this.presentation.go(0);
   }
 
-  async open(scenario) {
-    const { name } = scenario;
-    if (this.scenario?.name !== name) {
-      clearTimeout(this.typingTimer);
-      this.pendingMove = null;
-      this.runs.stop();
-      this.answer.clear();
-      this.controls.clear();
-      this.comparison.clear();
-      this.panels.clear("charts");
-      this.chooser.mark(name);
-      byId("title").textContent = name;
-      byId("question").textContent = "";
-    }
+  open(scenario) {
+    clearTimeout(this.typingTimer);
+    return this.enqueue(() => {
+      const { name } = scenario;
+      if (this.scenario?.name !== name) {
+        this.results.clear();
+        this.controls.show([]);
+        this.panels.clear("charts");
+        byId("title").textContent = name;
+      }
 
-    const isLesson = this.lessons.open(scenario);
-    byId("app").hidden = isLesson;
-    byId("present").hidden = !isLesson;
-    if (isLesson) this.scenario = { name, text: scenario.text };
-    else await this.change(scenario);
+      const isLesson = this.lessons.open(scenario);
+      byId("app").hidden = isLesson;
+      byId("present").hidden = !isLesson;
+      this.setScenario(scenario);
+    });
   }
 
   type(text) {
+    this.scenario = { ...this.scenario, text };
+    this.results.outdate();
     clearTimeout(this.typingTimer);
-    this.typingTimer = setTimeout(async () => {
-      await this.change({ name: this.scenario.name, text });
-      this.saveAddress();
-    }, TYPING_PAUSE);
+    this.typingTimer = setTimeout(() => this.enqueue(() => this.saveAddress()), TYPING_PAUSE);
   }
 
-  /** Moves a control. While a slider moves, only its latest position counts. */
-  async move(move) {
-    this.pendingMove = move;
-    this.comparison.prefer(move.control);
-    if (move.at !== move.control.at) this.answer.showRunning();
-    if (this.isMoving) return;
+  /** Makes a change after all earlier ones. Only the last of them is checked and run. */
+  enqueue(change) {
+    this.results.outdate();
+    this.panels.outdate();
+    byId("rejection").replaceChildren();
 
-    this.isMoving = true;
-    while (this.pendingMove) await this.applyMove(this.pendingMove);
-    this.isMoving = false;
+    this.queued += 1;
+    this.queue = this.queue
+      .then(change)
+      .catch(reportError)
+      .then(() => {
+        this.queued -= 1;
+        if (this.queued === 0 && !this.lessons.lesson) this.checkAndRun();
+      });
+    return this.queue;
   }
 
-  async applyMove(move) {
-    const { control, at, isFinal } = move;
-    const { name, text } = this.scenario;
-    const { value } = control.choices[at];
-    const changed = await this.checker.ask({ request: "set", text, path: control.path, value });
-    if (this.pendingMove === move) this.pendingMove = null;
-    if (this.scenario.name !== name) return;
-
+  async applyChoice(control, choice) {
+    const { scenario } = this;
+    const changed = await this.checker.ask({ request: "change", ...scenario, control, choice });
+    if (!changed || this.scenario !== scenario) return;
     if (changed.failure) {
-      this.showErrors([{ message: changed.failure }]);
+      byId("rejection").textContent = `${control} not changed: ${changed.failure}`;
       return;
     }
 
-    await this.change({ name, text: changed.text });
-    if (isFinal) this.saveAddress({ isNewEntry: true });
+    this.setScenario({ name: scenario.name, text: changed.text });
+    await this.saveAddress({ isNewEntry: true });
   }
 
-  /** Checks a new text, and runs it if it is valid. */
-  async change({ name, text }) {
+  setScenario({ name, text }) {
     this.scenario = { name, text };
     if (this.editor.text !== text) this.editor.text = text;
-    this.answer.showRunning();
-    this.panels.outdate();
-
-    const checked = await this.checker.ask({ request: "check", name, text });
-    if (this.scenario.text !== text) return;
-    if (checked.failure || checked.errors) {
-      this.showErrors(checked.errors ?? [{ message: checked.failure }]);
-      return;
-    }
-
-    this.showErrors([]);
-    byId("title").textContent = checked.title || name;
-    byId("question").textContent = checked.question;
-    checked.controls = this.controls.show(checked.controls, this.pendingMove?.control.path);
-    this.start({ name, text, checked });
   }
 
-  /** Starts a run; a long one only on request. */
-  start(scenario) {
-    const wait = this.runs.secondsToFirstAnswer(scenario);
-    const run = () => {
-      this.answer.showRunning();
-      this.runs.start(scenario);
-    };
+  async checkAndRun() {
+    const { scenario } = this;
+    const checked = await this.checker.ask({ request: "check", ...scenario });
+    if (!checked || this.scenario !== scenario || this.queued > 0) return;
 
-    if (wait < LONG_SECONDS) {
-      run();
-    } else {
-      this.runs.stop();
-      this.answer.offerRun(wait, run);
-    }
+    const errors = checked.failure ? [{ message: checked.failure }] : (checked.errors ?? []);
+    this.showErrors(errors);
+    byId("controls").inert = errors.length > 0;
+    if (errors.length > 0) return;
+
+    byId("title").textContent = checked.title || scenario.name;
+    this.controls.show(checked.controls);
+    this.results.start(scenario, checked);
   }
 
-  /** Shows the results of a round. While a slider moves, they may be those of an earlier text. */
-  receive(run) {
-    const isPresent = run.scenario.text === this.scenario.text && !this.pendingMove;
-    this.answer.show(run, isPresent);
-    if (!isPresent || !run.isFinal) return;
-
-    this.panels.show(run);
-  }
-
-  /** Shows errors in place of the answer, and marks them in the text. An empty list clears them. */
+  /** Shows errors in place of the summary, and marks them in the text. An empty list clears them. */
   showErrors(errors) {
     const goTo = (place) => {
       this.panels.choose("text");
@@ -183,10 +149,7 @@ export class Playground {
     this.editor.draw(errors);
     byId("errors").replaceChildren(...errorList(errors, this.editor.text, goTo));
 
-    if (errors.length > 0) {
-      this.runs.stop();
-      this.answer.showFailed();
-    }
+    if (errors.length > 0) this.results.fail();
   }
 
   /** Writes the scenario into the address. A new entry of the history lets Back return. */

@@ -1,7 +1,6 @@
 // The buttons that take a result elsewhere: the link, and the downloads.
 
 import { byId, h } from "../common/dom.js";
-import { REPORT, SUMMARY } from "./runs.js";
 
 /** How long the page says that the link was copied, in milliseconds. */
 const COPIED_NOTICE = 6000;
@@ -13,9 +12,9 @@ export function addSharing(playground) {
     setTimeout(() => byId("shared").replaceChildren(), COPIED_NOTICE);
   });
 
-  const downloadResult = (name, type) => download(name, playground.answer.run.files[name], type);
-  byId("html").addEventListener("click", () => downloadResult(REPORT, "text/html"));
-  byId("csv").addEventListener("click", () => downloadResult(SUMMARY, "text/csv"));
+  const downloadResult = (name, type) => download(name, playground.results.shown.files[name], type);
+  byId("html").addEventListener("click", () => downloadResult("report.html", "text/html"));
+  byId("csv").addEventListener("click", () => downloadResult("summary.csv", "text/csv"));
 
   byId("toml").addEventListener("click", () => {
     const { name, text } = playground.scenario;

@@ -49,7 +49,8 @@ export class Present {
    * Calls `choose(read)` for the explanation of a stale read, and `seek(time)` on a click on an
    * event.
    */
-  constructor(replay, moments, { choose, seek }) {
+  constructor(replay, moments, { choose, seek, narration }) {
+    this.narration = narration;
     this.replay = replay;
     this.moments = moments;
     this.seek = seek;
@@ -70,6 +71,15 @@ export class Present {
     const key = keyMoments(replay).map((moment) => this.item(moment));
     this.story =
       key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
+    if (narration) {
+      // The generated key events remain for readers who want the version numbers.
+      if (this.story) this.list.before(this.story);
+      this.story = h(
+        "ol",
+        { class: "moments story" },
+        narration.map((moment) => this.item(moment)),
+      );
+    }
 
     this.spoken = h("p", { class: "unseen", role: "status" });
     /** What the pointer is on; replaces the caption. */
@@ -98,7 +108,7 @@ export class Present {
   show(t, played, isPlaying) {
     const count = countWhile(this.moments, ({ at }) => at <= t);
     this.showClock(t);
-    this.showCaption(this.captionOf(count, played, isPlaying));
+    this.showCaption(this.captionOf(count, played, isPlaying), t);
     this.showList(count);
   }
 
@@ -111,11 +121,13 @@ export class Present {
     this.faults.textContent = faults.map(({ label }) => label).join("; ");
   }
 
-  showCaption(moment) {
+  showCaption(moment, t) {
     this.moment = moment;
 
     const shown = this.pointed === null ? moment : { text: this.pointed };
-    this.text.textContent = shown?.text ?? "";
+    // Narrated times are rounded to milliseconds.
+    const narrated = this.narration ? this.narration.findLast(({ at }) => at <= t + 0.001) : moment;
+    this.text.textContent = this.pointed ?? narrated?.text ?? "";
     this.caption.className = `caption ${shown?.look ?? ""}`;
     this.why.hidden = shown?.look !== "stale";
   }

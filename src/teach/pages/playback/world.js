@@ -27,7 +27,8 @@ function storeLegendItem(kind, look, text) {
 }
 
 class LiveWorld {
-  constructor(host, recording, { onSelect, subtitle }) {
+  constructor(host, recording, { onSelect, heading, subtitle, narration }) {
+    this.heading = heading;
     this.subtitle = subtitle;
     this.onSelect = onSelect;
     this.replay = new Replay(recording);
@@ -37,7 +38,7 @@ class LiveWorld {
     this.setTempo("");
 
     const actions = { choose: (read) => this.select(read), seek: (t) => this.seek(t) };
-    this.present = new Present(this.replay, this.moments, actions);
+    this.present = new Present(this.replay, this.moments, { ...actions, narration });
     const mapHost = h("div", { class: "map-host" });
     const stripHost = h("div", { class: "strip-host" });
     this.element = this.build(mapHost, stripHost);
@@ -90,7 +91,7 @@ class LiveWorld {
         "aria-label": "What happens to one key",
         onkeydown: (event) => this.key(event),
       },
-      h("h3", {}, this.question()),
+      h("h3", {}, this.heading ?? this.question()),
       h("p", { class: "sub" }, this.subtitle ?? this.summary()),
       h("div", { class: "stage" }, present.now, mapHost),
       present.caption,
@@ -345,7 +346,8 @@ class LiveWorld {
 /**
  * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with
  * what identifies it: `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null
- * when another stale read is shown. A `subtitle` replaces the line that counts the stale reads.
+ * when another stale read is shown. A `heading`, a `subtitle` and a `narration`, which is a list of
+ * `{ at, text }`, replace the generated words.
  */
 export function createWorld(element, recording, options) {
   return new LiveWorld(element, recording, options);

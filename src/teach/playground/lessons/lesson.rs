@@ -50,7 +50,7 @@ pub struct Lesson {
     pub guarantee: String,
     /// The one key that the map follows, and what the map's terms mean in the story.
     pub map_subject: Option<String>,
-    /// For the teacher: the read on the map in three moments. Each begins with its time. A lesson
+    /// The narration of the map, in three moments. Each begins with its time. A lesson
     /// without them has no map.
     pub moments: Option<String>,
     /// For the teacher: background, and ideas for the discussion.

@@ -4,6 +4,8 @@ mod catalogue;
 mod feedback;
 mod lesson;
 mod outcome;
+mod replay;
+mod sequence;
 
 pub use catalogue::lessons;
 pub(crate) use feedback::{Guess, feedback};

@@ -10,6 +10,7 @@ use edgelag_stats::Estimate;
 
 use super::catalogue::lesson_named;
 use super::lesson::{Lesson, Reading};
+use super::sequence;
 use crate::playground::error::RequestError;
 use crate::theory::{TheoryRow, beside_theory};
 
@@ -25,6 +26,8 @@ pub(crate) struct Attempt {
 #[derive(Debug, Serialize)]
 pub(crate) struct Outcome {
     is_solved: bool,
+    /// The scenario with the chosen settings.
+    text: String,
     goals: Vec<GoalLine>,
     /// The chart that the lesson names, if the report of these settings has it.
     chart: Option<Drawing>,
@@ -91,6 +94,17 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
     }
     let results = run(lesson, settings)?;
 
+    // It shows what goes wrong in the story, so other settings don't have it.
+    let is_story = lesson
+        .controls
+        .iter()
+        .map(|it| &it.start)
+        .eq(&attempt.choices);
+    let diagram = match lesson.chart.as_deref() {
+        Some(sequence::NAME) if is_story => sequence::chart(&lesson.record()?.1),
+        _ => None,
+    };
+
     Ok(results.with_bundle(|bundle| {
         let decision = bundle.decision();
         let checks = decision
@@ -105,7 +119,8 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
                 .clone()
                 .all(|check| status_in_lesson(check) == Status::Pass),
             goals: checks.map(|check| GoalLine::new(lesson, check)).collect(),
-            chart: chart.map(Drawing::of),
+            text: bundle.scenario.merged_toml.clone(),
+            chart: chart.or(diagram).map(Drawing::of),
             verdict: bundle.summary(&decision, Extent::Usual).lines,
             formula: formula(lesson, &results),
         }

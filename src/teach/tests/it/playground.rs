@@ -1,7 +1,6 @@
 //! The engine of the playground: its answers natively, and the same bytes as WebAssembly.
 
-mod settings;
-mod starters;
+mod builder;
 mod wasm;
 
 use std::collections::BTreeSet;
@@ -90,17 +89,9 @@ fn scenarios_can_name_files_of_the_page() {
 #[test]
 fn the_library_is_valid() {
     let library = library();
-    let mut groups = vec![
-        &library["starters"],
-        &library["lessons"],
-        &library["examples"],
-    ];
-    for family in items(&library["systems"]) {
-        groups.push(&family["entries"]);
-    }
 
     let mut names = BTreeSet::new();
-    for group in groups {
+    for group in [&library["lessons"], &library["examples"]] {
         assert!(items(group).len() >= 4, "{group}");
         for entry in items(group) {
             let name = text_of(&entry["name"]);
@@ -112,28 +103,6 @@ fn the_library_is_valid() {
             assert!(answer["errors"].is_null(), "{name}: {answer}");
         }
     }
-
-    for preset in edgelag_scenario::presets() {
-        assert!(names.contains(preset.name), "{} is missing", preset.name);
-    }
-}
-
-/// One replica is too few for `w = 2`. That must not prevent the comparison of the other values.
-#[test]
-fn a_comparison_omits_impossible_values() {
-    let values = [
-        r#"["IAD"]"#,
-        r#"["IAD", "FRA"]"#,
-        r#"["IAD", "FRA", "SIN"]"#,
-    ];
-    let answer = ask(&json!({
-        "request": "run", "name": "mine", "text": QUICKSTART, "trials": 2,
-        "vary": { "path": "namespace.preferences.replicas", "values": values },
-    }));
-
-    let evidence = text_of(&answer["report"]["evidence"]);
-    assert!(evidence.contains("Washington, Frankfurt</bdi>"));
-    assert!(!evidence.contains("<bdi>Washington</bdi>"));
 }
 
 /// The page inserts these parts as HTML, and a link of somebody else can hold any names.
@@ -151,8 +120,7 @@ fn names_do_not_become_markup() {
     let text = text + variants;
     let answer = ask(&json!({ "request": "run", "name": "<img>", "text": text, "trials": 2 }));
 
-    let report = &answer["report"];
-    let html = [text_of(&report["verdict"]), text_of(&report["evidence"])].concat();
+    let html = answer["report"].to_string();
     assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
 }
 

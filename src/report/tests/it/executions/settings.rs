@@ -364,7 +364,6 @@ const NOT_COMPARED: &[&str] = &[
     ".limits",
     ".extends",
     ".sweep",
-    ".play",
     ".compare",
     ".variant",
     ".skip_bad_rows",

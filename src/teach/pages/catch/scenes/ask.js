@@ -59,7 +59,7 @@ export function playAsk() {
     const sees = picture === "cat" ? "still sees the cat!" : "sees the dog.";
     const when = `${counted(Math.round(time), "second")} later`;
     say(`${cityName(city)} ${sees}`, isFirst ? "And the others?" : when);
-    if (isFirst) offer(nextButton("When do all see the dog?", "draw"));
+    if (isFirst) offer(nextButton("When will everyone see the dog?", "draw"));
   };
 }
 

@@ -16,7 +16,7 @@ const GOAL_READS_PER_FETCH = 10;
 
 const KEEP_GOALS = [
   {
-    words: `all see the dog within ${GOAL_SECONDS} s`,
+    words: `everyone sees the dog within ${GOAL_SECONDS} s`,
     isMetBy: (ttl) => shareOfDogs(GOAL_SECONDS, ttl) === 1,
   },
   {
@@ -46,7 +46,7 @@ export function playKeep(scene) {
   });
   scene.listen(window, "simulated", askAgain);
 
-  offer(nextButton("Why the cats?", "why"));
+  offer(nextButton("What if they always ask?", "cable"));
   addTtlSlider(KEEP_GOALS, (ttl) => {
     sayEffectOf(ttl);
     askAgain();
@@ -71,7 +71,7 @@ function paintKeep(readers) {
 }
 
 function sayEffectOf(ttl) {
-  let headline = `All see the dog after ${counted(ttl, "second")}.`;
+  let headline = `Everyone sees the dog after ${counted(ttl, "second")}.`;
   let price = `About 1 reader in ${readsPerFetch(ttl)} waits for Paris.`;
   if (ttl === 0) {
     headline = "Nobody sees the cat.";

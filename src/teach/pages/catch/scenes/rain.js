@@ -112,7 +112,7 @@ function landingShare(reader) {
 
 function showPoints() {
   const { drawing, friend } = player;
-  const next = nextButton("Make it faster", "keep");
+  const next = nextButton("Why the cats?", "why");
   if (!drawing) {
     say("A steady rise for one minute!");
     offer(next);

@@ -78,7 +78,7 @@ async function explainCat(city, clock) {
   markCities("dim", []);
   for (const moment of story.querySelectorAll("button")) moment.disabled = false;
   say(headline, "The copies have different ages. A ring shows the time left.");
-  offer(nextButton("What if they always ask?", "cable"));
+  offer(nextButton("Make it faster", "keep"));
   lead(byId("next"));
 }
 

@@ -21,7 +21,7 @@ export function playYou(scene) {
     if (focused) byId(focused.id).focus();
   }
 
-  offer(nextButton("What next?", "end"));
+  offer(nextButton("What’s next?", "end"));
   addTtlSlider(YOU_GOALS, (ttl) => {
     describeYourStore(ttl);
     paint();

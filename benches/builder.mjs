@@ -1,0 +1,41 @@
+// The time from a click in the builder to its first estimate, and to its final results.
+//
+//     EDGELAG=target/release/edgelag node benches/builder.mjs
+
+import { test } from "node:test";
+
+import { Playground } from "../tests/browser/playground/playground.js";
+
+const CLICKS = [
+  ["Replicas", "Singapore"],
+  ["Replication", "Quorum"],
+  ["Write quorum (W)", "3"],
+  ["Edge cache", "10 s TTL"],
+  ["Edge cache", "300 s TTL"],
+  ["Fault", "Partition Asia"],
+  ["Fault", "None"],
+  ["Replication", "Consensus"],
+  ["Or a preset", "Workers KV"],
+];
+
+/** In the page: the milliseconds from the last change of a control to each state. */
+function watchStates() {
+  const times = {};
+  let start;
+  addEventListener("change", () => (start = performance.now()), { capture: true });
+  new MutationObserver(() => {
+    times[document.documentElement.dataset.state] = Math.round(performance.now() - start);
+  }).observe(document.documentElement, { attributeFilter: ["data-state"] });
+  return times;
+}
+
+test("the builder's response times", async (t) => {
+  const playground = await Playground.open(t);
+  const times = await playground.page.evaluateHandle(watchStates);
+
+  for (const [control, choice] of CLICKS) {
+    await playground.choose(control, choice);
+    const { provisional, finished } = await times.jsonValue();
+    console.log(`${control}: ${choice}: first estimate ${provisional} ms, final ${finished} ms`);
+  }
+});

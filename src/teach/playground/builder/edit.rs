@@ -1,0 +1,62 @@
+//! Changes keys in the text of a scenario, and keeps the rest of the text as it is.
+
+use indexmap::IndexMap;
+use toml_edit::{DocumentMut, Item, Table, TableLike};
+
+/// Values in TOML by their paths. A table comes before its keys.
+pub(super) type Settings = IndexMap<Vec<String>, String>;
+
+/// Removes the keys that only `old` has, and sets those that differ in `new`. `None` if the text or
+/// a value is not TOML.
+pub(super) fn rewrite(text: &str, old: &Settings, new: &Settings) -> Option<String> {
+    let mut document: DocumentMut = text.parse().ok()?;
+
+    for path in old.keys().filter(|&path| !new.contains_key(path)) {
+        remove(document.as_table_mut(), path);
+    }
+    for (path, value) in new
+        .iter()
+        .filter(|&(path, value)| old.get(path) != Some(value))
+    {
+        set(document.as_table_mut(), path, value)?;
+    }
+    Some(document.to_string())
+}
+
+fn remove(table: &mut dyn TableLike, path: &[String]) -> Option<Item> {
+    match path.split_first()? {
+        (key, []) => table.remove(key),
+        (key, rest) => remove(table.get_mut(key)?.as_table_like_mut()?, rest),
+    }
+}
+
+fn set(mut table: &mut dyn TableLike, path: &[String], value: &str) -> Option<()> {
+    /// Scenarios have headers such as `[namespace.kv]`, and dotted keys below them.
+    const HEADER_DEPTH: usize = 2;
+
+    let (last, parents) = path.split_last()?;
+    for (depth, key) in parents.iter().enumerate() {
+        // A shorthand such as `keys = 100` gives way to the table that it stands for.
+        if table
+            .get(key)
+            .and_then(Item::as_table_like)
+            .is_none_or(TableLike::is_empty)
+        {
+            let mut child = Table::new();
+            child.set_implicit(true);
+            child.set_dotted(depth >= HEADER_DEPTH);
+            table.insert(key, Item::Table(child));
+        }
+        table = table.get_mut(key)?.as_table_like_mut()?;
+    }
+
+    let mut value: toml_edit::Value = value.parse().ok()?;
+    value.decor_mut().clear();
+    if let Some(old) = table.get_mut(last).and_then(Item::as_value_mut) {
+        value.decor_mut().clone_from(old.decor());
+        *old = value;
+    } else {
+        table.insert(last, Item::Value(value));
+    }
+    Some(())
+}

@@ -1,0 +1,55 @@
+//! The events that a lesson replays on its map.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{KeyId, Span, Time};
+use edgelag_explain::ReadSelector;
+use edgelag_model::case::Case;
+
+use super::lesson::Lesson;
+use crate::playground::error::RequestError;
+use crate::playground::scenario_text::ScenarioText;
+use crate::recording::{Recording, RecordingSelector, record};
+
+impl Lesson {
+    /// Selects the read that the story is about.
+    pub(crate) fn selector(&self) -> RecordingSelector {
+        let at = self
+            .explained_ns
+            .map(|it| Time::ZERO + Span::from_nanos(it));
+        RecordingSelector {
+            read: Some(ReadSelector {
+                at,
+                ..ReadSelector::default()
+            }),
+            ..RecordingSelector::default()
+        }
+    }
+
+    /// Selects the key and the time of that read, in a system that may no longer get it wrong.
+    pub(crate) fn selector_of_same_events(&self) -> Result<RecordingSelector, RequestError> {
+        let (case, story) = self.record()?;
+        let namespace = case
+            .namespace_indices()
+            .find(|&it| case.namespaces[it].name == story.namespace);
+        let time = |nanos: i64| Time::ZERO + Span::from_nanos(nanos.max(0) as u64);
+
+        Ok(RecordingSelector {
+            key: namespace.map(|it| (it, KeyId(story.key))),
+            period: Some((time(story.from_ns), time(story.until_ns))),
+            read: None,
+        })
+    }
+
+    /// The case of the story, and its events.
+    pub(super) fn record(&self) -> Result<(Case, Recording), RequestError> {
+        let scenario = ScenarioText {
+            name: self.name.to_owned(),
+            text: self.scenario.to_owned(),
+            inputs: BTreeMap::new(),
+        };
+        let case = scenario.load()?.cases.swap_remove(0);
+        let recording = record(&case, 0, &self.selector())?;
+        Ok((case, recording))
+    }
+}

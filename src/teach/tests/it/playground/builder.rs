@@ -1,0 +1,134 @@
+//! The builder's controls change the text of a scenario, and only what they say they change.
+
+use serde_json::{Value, json};
+
+use super::{QUICKSTART, ask, items, library, text_of};
+
+fn start() -> String {
+    text_of(&library()["start"]).to_owned()
+}
+
+#[track_caller]
+fn controls(text: &str) -> Vec<Value> {
+    let checked = ask(&json!({ "request": "check", "name": "mine", "text": text }));
+    assert!(checked["errors"].is_null(), "{checked}\n{text}");
+    items(&checked["controls"]).to_vec()
+}
+
+fn choose(text: &str, control: &str, choice: &str) -> Result<String, String> {
+    let answer = ask(&json!({
+        "request": "change", "name": "mine", "text": text, "control": control, "choice": choice,
+    }));
+    match answer["text"].as_str() {
+        Some(text) => Ok(text.to_owned()),
+        None => Err(text_of(&answer["failure"]).to_owned()),
+    }
+}
+
+fn after(text: &str, clicks: &[(&str, &str)]) -> String {
+    clicks
+        .iter()
+        .fold(text.to_owned(), |text, (control, choice)| {
+            choose(&text, control, choice).unwrap()
+        })
+}
+
+fn is_selected(text: &str, control: &str, choice: &str) -> bool {
+    let all = controls(text);
+    let control = all.iter().find(|it| it["label"] == control).unwrap();
+    items(&control["choices"])
+        .iter()
+        .any(|it| it["label"] == choice && it["is_selected"] == true)
+}
+
+/// From each of these systems, each enabled choice gives a valid scenario that shows it.
+#[test]
+#[ignore = "slow"]
+fn every_choice_takes_effect() {
+    let journeys: [&[(&str, &str)]; 4] = [
+        &[],
+        &[
+            ("Replication", "Quorum"),
+            ("Write quorum (W)", "2"),
+            ("Fault", "Partition Asia"),
+        ],
+        &[
+            ("Replication", "Consensus"),
+            ("Edge cache", "60 s TTL + purge"),
+            ("Fault", "Replica down: Washington"),
+        ],
+        &[("Or a preset", "etcd")],
+    ];
+
+    let mut rejected = Vec::new();
+    for text in journeys.map(|clicks| after(&start(), clicks)) {
+        for control in controls(&text).iter().filter(|it| it["disabled"].is_null()) {
+            for choice in control["choices"].as_array().into_iter().flatten() {
+                let (name, label) = (text_of(&control["label"]), text_of(&choice["label"]));
+                let expected = control["kind"] != "checkbox" || choice["is_selected"] == false;
+                match choose(&text, name, label) {
+                    Ok(new) => {
+                        assert_eq!(is_selected(&new, name, label), expected, "{label}\n{new}")
+                    }
+                    Err(reason) => rejected.push(format!("{name}: {label}: {reason}")),
+                }
+            }
+        }
+    }
+    assert!(rejected.is_empty(), "{rejected:#?}");
+}
+
+#[test]
+fn comments_and_other_settings_stay() {
+    let text = QUICKSTART.replace("\"10s\"", "\"10s\"  # measured");
+    let changed = after(
+        &text,
+        &[("Edge cache", "60 s TTL"), ("Read quorum (R)", "2")],
+    );
+    assert_eq!(
+        changed,
+        text.replace("\"10s\"", "\"60s\"").replace("r = 1", "r = 2")
+    );
+}
+
+#[test]
+fn taking_a_choice_back_restores_the_text() {
+    let clicks = [
+        ("Edge cache", "60 s TTL + purge"),
+        ("Fault", "Partition Asia"),
+        ("Fault", "Replica down: Frankfurt"),
+        ("Edge cache", "None"),
+        ("Fault", "None"),
+    ];
+    assert_eq!(after(&start(), &clicks), start());
+}
+
+#[test]
+fn a_partition_follows_the_locations_of_its_continent() {
+    let text = after(
+        &start(),
+        &[
+            ("Fault", "Partition Asia"),
+            ("Clients", "Mumbai"),
+            ("Clients", "Tokyo"),
+        ],
+    );
+    assert!(
+        text.contains(r#"what.partition.at = ["BOM", "SIN"]"#),
+        "{text}"
+    );
+}
+
+#[test]
+fn impossible_choices_are_explained() {
+    let one_replica = after(&start(), &[("Replicas", "Washington")]);
+    assert!(
+        choose(&one_replica, "Replicas", "Frankfurt")
+            .unwrap_err()
+            .contains("the last one")
+    );
+
+    for number in ["", "-1", "NaN", "1e999", "1e300", "0.1"] {
+        assert!(choose(&start(), "Keys", number).is_err(), "{number}");
+    }
+}

@@ -1,0 +1,173 @@
+// Building a system by clicking.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { deflateRawSync } from "node:zlib";
+
+import { assertIncludes } from "../support/assert.js";
+import { DARK_PHONE, DESKTOP, collapseSpaces } from "../support/browser.js";
+import { Folder, SMALL, repositoryFile } from "../support/edgelag.js";
+import { Playground } from "./playground.js";
+
+/** Downloads the scenario, runs it on the command line, and compares the results with the page. */
+async function assertSameAsCommand(playground) {
+  const table = await playground.download("#csv");
+  await playground.first("#text-tab").click();
+  const folder = new Folder({ "my-system.toml": await playground.download("#toml") });
+  await playground.first("#charts-tab").click();
+
+  const output = await folder.run("run my-system.toml -o out", { exitCodes: [0, 1, 3] });
+  assert.equal(
+    `Summary ${await playground.text("#summary")}`,
+    collapseSpaces(output.split("\n\n")[1]),
+  );
+  assert.ok(table === folder.read("out/summary.csv"), "the estimates differ");
+}
+
+for (const screen of [DESKTOP, DARK_PHONE]) {
+  test(`a quorum is built, cached and partitioned on a ${screen.name}`, async (t) => {
+    const playground = await Playground.open(t, { screen });
+    const staleTile = () => playground.text("#tiles li:has-text('Stale reads')");
+
+    await playground.clickOnMap("Singapore");
+    await playground.choose("Replication", "Quorum");
+    assertIncludes(await playground.text(".request-path"), "3 replicas partial quorum (R=1, W=1)");
+    assert.match(await staleTile(), /^Stale reads [\d.]+%/);
+
+    await playground.choose("Read quorum (R)", "2");
+    await playground.choose("Write quorum (W)", "2");
+    assert.match(await staleTile(), /^Stale reads never was /);
+
+    await playground.choose("Edge cache", "10 s TTL");
+    assert.match(await staleTile(), /^Stale reads \d+% was never/);
+
+    await playground.choose("Fault", "Partition Asia");
+    assertIncludes(await playground.text(".impact thead th"), "Singapore and Tokyo");
+    const [asia, others] = await playground.page.locator(".impact tbody td").allInnerTexts();
+    assert.match(asia, /Writes\s+(9\d|100)[\d.]*% failed/);
+    assert.doesNotMatch(others, /failed/);
+
+    await assertSameAsCommand(playground);
+    playground.assertQuiet();
+  });
+}
+
+test("the playground reproduces the published results", async (t) => {
+  const playground = await Playground.open(t);
+  await playground.goTo("quickstart");
+  assert.equal(
+    await playground.download("#csv"),
+    repositoryFile("results/published/quickstart/summary.csv"),
+  );
+  playground.assertQuiet();
+});
+
+test("the keyboard changes the system, Back undoes it, and the link restores it", async (t) => {
+  const playground = await Playground.open(t);
+  const { page } = playground;
+  const first = await playground.text("#summary");
+
+  // The second key works only if the focus has survived the first change.
+  await playground.first("[name='Edge cache']:checked").press("ArrowRight");
+  await playground.waitForRun();
+  await page.keyboard.press("ArrowRight");
+  await playground.waitForRun();
+  const last = await playground.text("#summary");
+  assertIncludes(last, "up to 60 s");
+
+  const link = page.url();
+  await page.goBack();
+  await page.goBack();
+  await playground.waitForText("#summary", first);
+  assert.equal(await playground.first("[name='Edge cache']:checked").inputValue(), "None");
+
+  await playground.load(link);
+  assert.equal(await playground.text("#summary"), last);
+  playground.assertQuiet();
+});
+
+test("an impossible choice is explained, and the control returns to the scenario", async (t) => {
+  const playground = await Playground.open(t);
+  await playground.choose("Replicas", "Frankfurt");
+  await playground.choose("Replicas", "Washington");
+
+  assertIncludes(await playground.text("#rejection"), "the last one");
+  assert.equal(await playground.first("[name=Replicas]:checked").inputValue(), "Washington");
+});
+
+/**
+ * In the page: clicks at an uneven pace, so that earlier results arrive in between. Returns what was
+ * wrong with results while they were shown as current.
+ */
+async function clickAtRandom(count) {
+  let state = 7;
+  const pick = (items) => items[(state = (state * 48271) % 2147483647) % items.length];
+  const all = (selector) => [...document.querySelectorAll(selector)];
+
+  const faults = new Set();
+  new MutationObserver(() => {
+    const { state } = document.documentElement.dataset;
+    if (state === "outdated") return;
+    if (state === "failed") faults.add(document.querySelector("#errors").textContent);
+
+    const drawn = all("#map .chart:last-child [data-location]").filter((it) =>
+      /\bclients\b/.test(it.textContent),
+    );
+    const shown = drawn
+      .map((it) => it.dataset.location.replace(/ ×.*/, ""))
+      .sort()
+      .join();
+    const chosen = all("[name=Clients]:checked")
+      .map((it) => it.value)
+      .sort()
+      .join();
+    if (shown !== chosen) faults.add(`the map has ${shown}, but the controls have ${chosen}`);
+  }).observe(document.documentElement, { subtree: true, childList: true, attributes: true });
+
+  for (let click = 0; click < count; click += 1) {
+    const input = pick(all("#controls :is(fieldset input, select)"));
+    if (input.matches("select")) {
+      input.value = pick([...input.querySelectorAll(":enabled")]).value;
+      input.dispatchEvent(new Event("change", { bubbles: true }));
+    } else {
+      input.click();
+    }
+    await new Promise((resolve) => setTimeout(resolve, pick([0, 0, 20, 100, 300, 900])));
+  }
+  return [...faults];
+}
+
+test("a hundred random clicks never leave a blank, outdated or broken page", async (t) => {
+  const playground = await Playground.open(t);
+  assert.deepEqual(await playground.page.evaluate(clickAtRandom, 100), []);
+
+  await playground.waitForRun();
+  await assertSameAsCommand(playground);
+  playground.assertQuiet();
+});
+
+test("a hostile link runs no script, reads no file, and does not hang the page", async (t) => {
+  const playground = await Playground.open(t);
+  playground.folder.write("secret.toml", `title = "classified"\n${SMALL}`);
+  const markup = "<img src=x onerror=alert(1)>";
+  const texts = [
+    `title = "${markup}"\n${SMALL.replace('"SIN"', `"${markup}"`)}\n[locations.own."${markup}"]`,
+    'extends = "secret.toml"',
+    "a".repeat(60_000),
+    "\n".repeat(50_000_000),
+    `sample = "off"\n${SMALL.replace("20/s", "2000000/s")}`,
+  ];
+
+  for (const text of texts) {
+    const link = `${encodeURIComponent(markup)}~${deflateRawSync(text).toString("base64url")}`;
+    await playground.page.goto("about:blank");
+    await playground.page.goto(`${playground.server}#${link}`);
+    await playground.first("html:is([data-state=finished], [data-state=failed]), #run").waitFor();
+
+    assert.equal(await playground.count("img"), 0);
+    assert.doesNotMatch(await playground.text("body"), /classified/);
+    await playground.first("#restart").click();
+    await playground.waitForRun();
+  }
+  playground.assertQuiet();
+});
