@@ -4,7 +4,7 @@
 //! docs show. `goldens/` beside this file has a fingerprint of every other file of each run.
 //!
 //! To move them, run `SNAPSHOTS=overwrite cargo test --test it goldens:: -- --include-ignored` and
-//! `docs/update.py`, commit that alone, and state the cause in the CHANGELOG.
+//! `docs/update.py`, commit that alone, and explain the cause in the commit message.
 
 use std::fs;
 use std::path::Path;

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Repeats the table in docs/src/reference/clients.md. Needs Node.js 22.22 or newer, and npm's
+# Repeats the table in docs/src/reference/server.md. Needs Node.js 22.22 or newer, and npm's
 # registry.
 #
 #     EDGELAG_BINARY=$PWD/target/release/edgelag tools/npm/clients/run.sh FOLDER [ARGUMENTS OF VITEST]

@@ -21,7 +21,7 @@ class Guide(InFolder):
         self.run_script(examples("python.md"))
 
     def test_the_pool_of_processes(self):
-        self.run_script(examples("many-machines.md", "Processes of one machine"))
+        self.run_script(examples("many-machines.md", "Local processes"))
         self.assert_same_as_program("results/plan", "run", "plan.toml")
 
     def test_the_notebook_shows_progress_tables_and_pictures(self):
