@@ -6,7 +6,7 @@ use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{Rng, RngStream, Span, Time};
+use edgelag_base::{Duration, Rng, RngStream, Time};
 use edgelag_sim::event_queue::{Pending, Priority};
 
 fn main() {
@@ -42,7 +42,7 @@ impl Queue {
     fn new(trial: u32, jobs: u64) -> Queue {
         let mut queue = Queue {
             pending: Pending::default(),
-            rng: RngStream::of_trial(5, trial).rng(),
+            rng: RngStream::for_trial(5, trial).rng(),
             waiting: VecDeque::new(),
             to_come: jobs,
             seconds_in_system: 0.0,
@@ -53,7 +53,7 @@ impl Queue {
 
     /// Schedules an event after an exponential time with this rate per second.
     fn schedule(&mut self, rate: f64, event: Event) {
-        let delay = Span::from_nanos_f64(1e9 * standard_exponential(&mut self.rng) / rate);
+        let delay = Duration::from_nanos_f64(1e9 * standard_exponential(&mut self.rng) / rate);
         self.pending.schedule_after(delay, Priority(0), event);
     }
 

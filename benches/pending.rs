@@ -5,7 +5,7 @@
 use divan::Bencher;
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{Rng, RngStream, Span};
+use edgelag_base::{Duration, Rng, RngStream};
 use edgelag_sim::event_queue::{Pending, Priority};
 
 fn main() {
@@ -21,7 +21,7 @@ const DRAWN: usize = 1 << 16;
 /// Delays with a mean of 50 ms, drawn in advance to exclude the random generator from the
 /// measurement.
 struct Delays {
-    drawn: Vec<Span>,
+    drawn: Vec<Duration>,
     at: usize,
 }
 
@@ -30,13 +30,13 @@ impl Delays {
         let mut draw = || standard_exponential(&mut rng);
         Delays {
             drawn: (0..DRAWN)
-                .map(|_| Span::from_millis_f64(50.0 * draw()))
+                .map(|_| Duration::from_millis_f64(50.0 * draw()))
                 .collect(),
             at: 0,
         }
     }
 
-    fn next(&mut self) -> Span {
+    fn next(&mut self) -> Duration {
         self.at = (self.at + 1) % DRAWN;
         self.drawn[self.at]
     }
@@ -53,7 +53,7 @@ fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
 
 #[divan::bench(args = [30, 1_000, 100_000, 10_000_000], sample_count = 20, sample_size = 200_000)]
 fn hold_at(bencher: Bencher, size: usize) {
-    let mut delays = Delays::new(RngStream::of_trial(1, 0).rng());
+    let mut delays = Delays::new(RngStream::for_trial(1, 0).rng());
     let mut pending = Pending::default();
     for number in 0..size {
         pending.schedule_after(delays.next(), Priority(0), [number as u64; 3]);

@@ -155,7 +155,7 @@ impl MetricEntry {
 
         let candidates = &decision.candidates;
         let is_known = |&figure: &Figure| candidates.iter().any(|it| it.value(figure).is_ok());
-        let others = Figure::all().filter(is_known).map(Selection::of);
+        let others = Figure::all().filter(is_known).map(Selection::new);
         let selections: Vec<Selection> = asked.chain(others).unique().collect();
 
         let pairs = candidates.iter().cartesian_product(&selections);

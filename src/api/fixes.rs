@@ -3,7 +3,7 @@
 
 use itertools::Itertools;
 
-use edgelag_base::{SourceFile, Span};
+use edgelag_base::{Duration, SourceFile};
 use edgelag_experiment::{Assessment, Decision, FigureValue, Status, TimeSearch};
 use edgelag_explain::{
     Candidate, Change, Fix, FixComparison, FixPlan, RejectedFix, Target, TestedFix, TimedFix,
@@ -22,8 +22,8 @@ use crate::results::Results;
 /// The name of the case without any fix.
 const UNCHANGED: &str = "no change";
 
-/// Without a threshold, the times for a flow are solved for this part of its failures. A wait has no
-/// present value of which a fraction could be tried.
+/// Without a threshold, the times for a flow are solved for this part of its failures. A wait has
+/// no present value of which a fraction could be tried.
 const REMAINING_FAILURES: f64 = 0.01;
 
 /// The values that a search usually tries.
@@ -220,9 +220,9 @@ impl FixBench<'_> {
     fn solve(
         &self,
         timed: &TimedFix,
-        with_time: impl Fn(Span) -> Fix,
+        with_time: impl Fn(Duration) -> Fix,
         aim: &Aim,
-    ) -> Result<Span, Error> {
+    ) -> Result<Duration, Error> {
         let mut search = TimeSearch::new(timed.minimize, timed.guess, timed.range.clone());
         while let Some(time) = search.next_time() {
             match (self.load_step(with_time(time), aim), aim) {
@@ -314,7 +314,7 @@ impl FixBench<'_> {
             return Err(Error::Stopped);
         }
         let findings = pipeline.findings(&allotment, &store, Detail::Estimates)?;
-        Ok(Results::of_fixes(scenario, findings))
+        Ok(Results::for_fixes(scenario, findings))
     }
 }
 

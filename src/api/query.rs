@@ -79,7 +79,7 @@ impl<'r> Query<'r> {
     /// Selects the flows of a client by its name in the scenario: `visitors` for
     /// `[client.visitors]`. Metrics of flows, such as [`Metric::FlowFailures`], have no namespace.
     pub fn of_client(self, client: &str) -> Self {
-        self.in_namespace(Scope::of_flow(client).namespace_or_star())
+        self.in_namespace(Scope::for_flow(client).namespace_or_star())
     }
 
     /// Selects a case: a point of a sweep or a variant, by a name that
@@ -99,7 +99,7 @@ impl<'r> Query<'r> {
     /// }
     /// ```
     pub fn phase(mut self, stage: Stage) -> Self {
-        self.phase = Some(Phase::of_all(stage));
+        self.phase = Some(Phase::for_all(stage));
         self
     }
 

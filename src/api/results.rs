@@ -52,7 +52,7 @@ impl Results {
     }
 
     /// The comparison of `why`, which no command of `run` repeats.
-    pub(super) fn of_fixes(scenario: Scenario, findings: Findings) -> Results {
+    pub(super) fn for_fixes(scenario: Scenario, findings: Findings) -> Results {
         Results {
             name: "fixes".to_owned(),
             command: String::new(),

@@ -87,7 +87,7 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<Loaded, Error> {
         if is_scenario_file(&name) {
             continue;
         }
-        let content = InputContent::of(&name, &file).map_err(|error| Error::File {
+        let content = InputContent::new(&name, &file).map_err(|error| Error::File {
             name: name.clone(),
             reason: error.to_string(),
         })?;
@@ -140,10 +140,10 @@ impl<'a> Progress<'a> {
 
         let steps = scenario.search.as_ref().map_or(1.0, |_| SEARCH_STEPS);
         let trials = scenario.cases.iter().map(|case| case.rounds.last());
-        Progress::of_trials(options, steps * trials.map(f64::from).sum::<f64>())
+        Progress::for_trials(options, steps * trials.map(f64::from).sum::<f64>())
     }
 
-    pub(crate) fn of_trials(options: &'a Options<'a>, trials: f64) -> Progress<'a> {
+    pub(crate) fn for_trials(options: &'a Options<'a>, trials: f64) -> Progress<'a> {
         Progress {
             options,
             trials,

@@ -44,7 +44,7 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
     let mut compared = None;
     if let Some(plan) = explained.fix_plan() {
         let context = inquiry.trial().context();
-        let progress = Progress::of_trials(options, expected_trials(context.case, &plan) as f64);
+        let progress = Progress::for_trials(options, expected_trials(context.case, &plan) as f64);
         let bench = FixBench {
             case: context.case,
             single_case: context.single_case,

@@ -1,6 +1,6 @@
 //! Default values of scenario keys, for `#[serde(default = "…")]`, which takes only functions.
 
-use super::{Probability, Span};
+use super::{Duration, Probability};
 
 /// For a switch that is on unless the scenario turns it off.
 pub fn yes() -> bool {
@@ -13,8 +13,8 @@ pub fn number<T: From<u8>, const N: u8>() -> T {
 }
 
 /// `N` seconds, as in `default = "defaults::seconds::<60>"`.
-pub fn seconds<const N: u64>() -> Span {
-    Span::from_nanos(N * 1_000_000_000)
+pub fn seconds<const N: u64>() -> Duration {
+    Duration::from_nanos(N * 1_000_000_000)
 }
 
 /// A share of 100 %.

@@ -139,7 +139,7 @@ mod tests {
     fn a_key_map_agrees_with_a_tree() {
         let mut map = KeyMap::default();
         let mut expected = BTreeMap::new();
-        let mut rng = RngStream::of_trial(5, 0).rng();
+        let mut rng = RngStream::for_trial(5, 0).rng();
 
         for step in 0..40_000 {
             let end = 1 << rng.random_range(1..28);

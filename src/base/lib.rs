@@ -5,7 +5,7 @@ pub mod array;
 pub mod defaults;
 pub mod dist;
 mod failure;
-mod freeing;
+mod garbage_collection;
 pub mod geography;
 mod id;
 mod initial_versions;
@@ -26,7 +26,7 @@ mod time;
 pub mod words;
 
 pub use failure::Failure;
-pub use freeing::Freeing;
+pub use garbage_collection::GarbageCollection;
 pub use id::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, StationIx, Version};
 pub use initial_versions::InitialVersions;
 pub use key_map::{KeyMap, KeyRows};
@@ -39,4 +39,4 @@ pub use quantity::{
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;
 pub use spanned::Spanned;
-pub use time::{NextPeriod, Span, Time};
+pub use time::{Duration, NextPeriod, Time};

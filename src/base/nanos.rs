@@ -4,13 +4,13 @@
 use serde::de::{Deserialize, Deserializer};
 use serde::ser::{Serialize, Serializer};
 
-use super::Span;
+use super::Duration;
 
 /// Serializes the nanoseconds.
 ///
 /// # Errors
 /// Errors of the serializer.
-pub fn serialize<S: Serializer>(span: &Span, serializer: S) -> Result<S::Ok, S::Error> {
+pub fn serialize<S: Serializer>(span: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
     span.as_nanos().serialize(serializer)
 }
 
@@ -18,6 +18,6 @@ pub fn serialize<S: Serializer>(span: &Span, serializer: S) -> Result<S::Ok, S::
 ///
 /// # Errors
 /// Errors of the deserializer.
-pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
-    u64::deserialize(deserializer).map(Span::from_nanos)
+pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+    u64::deserialize(deserializer).map(Duration::from_nanos)
 }

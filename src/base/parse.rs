@@ -6,13 +6,13 @@
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
-use std::time::Duration;
+use std::time::Duration as StdDuration;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
 use super::math::normalize_zero;
-use super::{Bandwidth, Bytes, Multiplier, Probability, Problem, Rate, RateLimit, Span};
+use super::{Bandwidth, Bytes, Duration, Multiplier, Probability, Problem, Rate, RateLimit};
 
 /// A quantity that is written as text with a unit.
 trait Parse: Sized {
@@ -39,12 +39,12 @@ trait Parse: Sized {
     }
 }
 
-impl Parse for Span {
+impl Parse for Duration {
     const EXPECTED: &str = "a time with a unit, such as \"250ms\", \"60s\" or \"1h30m\"";
     const USUAL_UNIT: &str = "s";
     const PATTERN: &str = r"^\s*([0-9.]+\s*[a-zµ]+\s*)+$";
 
-    fn parse(text: &str) -> Result<Span, Problem> {
+    fn parse(text: &str) -> Result<Duration, Problem> {
         let text = text.trim();
         if text.starts_with('-') {
             return Err(Problem::new(format!("`{text}` is negative")));
@@ -54,32 +54,32 @@ impl Parse for Span {
         if let Some(number) = text.strip_suffix('M') {
             let number = number.trim_end();
             let (millis, minutes) = (format!("{number}ms"), format!("{number}min"));
-            let help = if Span::parse(&millis).is_ok() && Span::parse(&minutes).is_ok() {
+            let help = if Duration::parse(&millis).is_ok() && Duration::parse(&minutes).is_ok() {
                 format!("write \"{millis}\" for milliseconds or \"{minutes}\" for minutes")
             } else {
-                format!("write {}", Span::EXPECTED)
+                format!("write {}", Duration::EXPECTED)
             };
             return Err(Problem::new(format!("`{text}` is ambiguous")).help(help));
         }
 
         let Some(duration) = parse_duration(text) else {
             if text.parse::<f64>().is_ok() {
-                return Err(missing_unit::<Span>(text));
+                return Err(missing_unit::<Duration>(text));
             }
             return Err(Problem::new(format!("`{text}` is not a time with a unit"))
                 .help("write for example \"250ms\", \"60s\" or \"1h30m\""));
         };
 
         let nanos = duration.as_nanos();
-        if nanos > u128::from(Span::MAX.as_nanos()) {
+        if nanos > u128::from(Duration::MAX.as_nanos()) {
             let message = format!("`{text}` exceeds the maximum simulated time of 146 years");
             return Err(Problem::new(message));
         }
-        Ok(Span::from_nanos(nanos as u64))
+        Ok(Duration::from_nanos(nanos as u64))
     }
 }
 
-fn parse_duration(text: &str) -> Option<Duration> {
+fn parse_duration(text: &str) -> Option<StdDuration> {
     if let Ok(duration) = humantime::parse_duration(text) {
         return Some(duration);
     }
@@ -92,7 +92,7 @@ fn parse_duration(text: &str) -> Option<Duration> {
     }
     let number: f64 = number.trim().parse().ok()?;
     let one_unit = humantime::parse_duration(&format!("1{unit}")).ok()?;
-    Duration::try_from_secs_f64(number * one_unit.as_secs_f64()).ok()
+    StdDuration::try_from_secs_f64(number * one_unit.as_secs_f64()).ok()
 }
 
 /// The nanoseconds of a time as measuring tools and dashboards write it, such as `13 ms` or
@@ -393,7 +393,7 @@ macro_rules! impl_deserialize_and_schema {
     };
 }
 
-impl_deserialize_and_schema!(Span);
+impl_deserialize_and_schema!(Duration);
 impl_deserialize_and_schema!(Rate);
 impl_deserialize_and_schema!(RateLimit, written as Rate);
 impl_deserialize_and_schema!(Probability);
@@ -406,7 +406,7 @@ mod tests {
     use super::*;
 
     fn nanos(text: &str) -> u64 {
-        Span::parse(text).unwrap().as_nanos()
+        Duration::parse(text).unwrap().as_nanos()
     }
 
     fn per_second(text: &str) -> f64 {
@@ -447,8 +447,8 @@ mod tests {
 
     #[test]
     fn ambiguous_and_invalid_quantities_are_rejected() {
-        assert_rejected::<Span>(&["5M", "-3s", "60", "1000000y", "0,5s", ""]);
-        assert_rejected::<Span>(&["0.3333333333s 1h"]);
+        assert_rejected::<Duration>(&["5M", "-3s", "60", "1000000y", "0,5s", ""]);
+        assert_rejected::<Duration>(&["0.3333333333s 1h"]);
         assert_rejected::<Rate>(&["-1/s", "inf/s", "NaN/s", "400", "3/fortnight", "0,5/s"]);
         assert_rejected::<Probability>(&["5", "101%", "-1%", "0,5%"]);
         assert_rejected::<Bandwidth>(&["1Gbit", "1Gb/s", "-1bit/s", "10/s", "1000"]);
@@ -480,7 +480,7 @@ mod tests {
                 for second in units.split('|') {
                     for gap in ["", " "] {
                         let text = format!("{number}{gap}{first}{second}");
-                        suggestions += check_suggestions::<Span>(&text)
+                        suggestions += check_suggestions::<Duration>(&text)
                             + check_suggestions::<Rate>(&text)
                             + check_suggestions::<Probability>(&text)
                             + check_suggestions::<Bytes>(&text)

@@ -1,7 +1,7 @@
 //! Rates, probabilities, sizes and bandwidths. Their constructors check the range, so a value of
 //! these types is always valid.
 
-use super::Span;
+use super::Duration;
 
 /// A quantity that a distribution can produce. Distributions compute in the base unit: nanoseconds
 /// or bytes.
@@ -13,14 +13,14 @@ pub trait Quantity: Copy {
     fn from_base(value: f64) -> Self;
 }
 
-impl Quantity for Span {
+impl Quantity for Duration {
     fn to_base(self) -> f64 {
         self.as_nanos() as f64
     }
 
     #[inline]
-    fn from_base(value: f64) -> Span {
-        Span::from_nanos_f64(value)
+    fn from_base(value: f64) -> Duration {
+        Duration::from_nanos_f64(value)
     }
 }
 
@@ -159,11 +159,11 @@ impl Bandwidth {
         self.0
     }
 
-    /// The time that it takes to send this many bytes, at most [`Span::MAX`].
-    pub fn transmission_time(self, bytes: Bytes) -> Span {
+    /// The time that it takes to send this many bytes, at most [`Duration::MAX`].
+    pub fn transmission_time(self, bytes: Bytes) -> Duration {
         const NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND: f64 = 8e9;
 
-        Span::from_nanos_f64(bytes.0 as f64 * NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND / self.0)
+        Duration::from_nanos_f64(bytes.0 as f64 * NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND / self.0)
     }
 }
 

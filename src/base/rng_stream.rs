@@ -40,7 +40,7 @@ pub struct RngStream(u64);
 
 impl RngStream {
     /// The root of the tree for one trial.
-    pub fn of_trial(seed: u64, trial: u32) -> RngStream {
+    pub fn for_trial(seed: u64, trial: u32) -> RngStream {
         RngStream(mix(seed)).substream(u64::from(trial))
     }
 
@@ -110,7 +110,10 @@ mod tests {
     /// result.
     #[test]
     fn draws_of_a_fixed_seed_do_not_change() {
-        let mut rng = RngStream::of_trial(7, 0).named("reader").substream(3).rng();
+        let mut rng = RngStream::for_trial(7, 0)
+            .named("reader")
+            .substream(3)
+            .rng();
         let drawn: Vec<u32> = (0..4).map(|_| rng.random_range(0..1000)).collect();
         assert_eq!(drawn, [162, 918, 828, 854]);
     }

@@ -1,10 +1,10 @@
-//! Simulated time in whole nanoseconds: instants ([`Time`]) and lengths ([`Span`]).
+//! Simulated time in whole nanoseconds: instants ([`Time`]) and lengths ([`Duration`]).
 //!
 //! Sums and differences saturate, so no delay in a scenario can cause an overflow.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
-use std::time::Duration;
+use std::time::Duration as StdDuration;
 
 use serde::{Deserialize, Serialize};
 
@@ -19,13 +19,13 @@ impl Time {
     /// Earlier than every event.
     pub const MIN: Time = Time(0);
 
-    /// The origin of the times in a scenario. It leaves room for a warm-up of [`Span::MAX`].
-    pub const ZERO: Time = Time(Span::MAX.0);
+    /// The origin of the times in a scenario. It leaves room for a warm-up of [`Duration::MAX`].
+    pub const ZERO: Time = Time(Duration::MAX.0);
 
-    /// The instant [`Span::MAX`] after [`Time::ZERO`], at which periodic activity stops, such as
-    /// contacts between replicas. Later times saturate, so successive periods could get the same
+    /// The instant [`Duration::MAX`] after [`Time::ZERO`], at which periodic activity stops, such
+    /// as contacts between replicas. Later times saturate, so successive periods could get the same
     /// time. Operations with very long delays can still end after this instant.
-    pub const END: Time = Time(Time::ZERO.0 + Span::MAX.0);
+    pub const END: Time = Time(Time::ZERO.0 + Duration::MAX.0);
 
     /// Later than every event: the infinity of simulated time.
     ///
@@ -66,50 +66,50 @@ impl Time {
 
     /// The number of the period that contains this instant, if time is divided into periods of the
     /// length `every`. Period 0 begins at [`Time::ZERO`].
-    pub const fn period(self, every: Span) -> i64 {
+    pub const fn period(self, every: Duration) -> i64 {
         self.signed_nanos().div_euclid(every.signed_nanos())
     }
 
     /// The first [period](Time::period) that begins at or after this instant.
-    pub fn next_period(self, every: Span) -> NextPeriod {
+    pub fn next_period(self, every: Duration) -> NextPeriod {
         let current = self.period(every);
         let elapsed = self.signed_nanos().rem_euclid(every.signed_nanos());
 
         if elapsed == 0 {
             NextPeriod {
                 number: current,
-                begins_in: Span::ZERO,
+                begins_in: Duration::ZERO,
             }
         } else {
             NextPeriod {
                 number: current + 1,
-                begins_in: every - Span(elapsed.cast_unsigned()),
+                begins_in: every - Duration(elapsed.cast_unsigned()),
             }
         }
     }
 
     /// The beginning of a [period](Time::period).
-    pub const fn of_period(period: i64, every: Span) -> Time {
+    pub const fn from_period(period: i64, every: Duration) -> Time {
         let since_zero = period.saturating_mul(every.signed_nanos());
         Time(Time::ZERO.0.wrapping_add_signed(since_zero))
     }
 
     /// The span from `earlier` to `self`; zero if `earlier` is the later instant.
-    pub const fn since(self, earlier: Time) -> Span {
-        Span(self.0.saturating_sub(earlier.0))
+    pub const fn since(self, earlier: Time) -> Duration {
+        Duration(self.0.saturating_sub(earlier.0))
     }
 
     /// The instant `span` before `self`, at least [`Time::MIN`].
     #[must_use]
-    pub const fn earlier_by(self, span: Span) -> Time {
+    pub const fn earlier_by(self, span: Duration) -> Time {
         Time(self.0.saturating_sub(span.0))
     }
 }
 
-impl Add<Span> for Time {
+impl Add<Duration> for Time {
     type Output = Time;
 
-    fn add(self, span: Span) -> Time {
+    fn add(self, span: Duration) -> Time {
         Time(self.0.saturating_add(span.0))
     }
 }
@@ -120,42 +120,46 @@ pub struct NextPeriod {
     /// Its number, as [`Time::period`] counts.
     pub number: i64,
     /// The time until it begins; zero if it begins at this instant.
-    pub begins_in: Span,
+    pub begins_in: Duration,
 }
 
-/// A length of simulated time in nanoseconds, at most [`Span::MAX`].
+/// A length of simulated time in nanoseconds, at most [`Duration::MAX`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
-pub struct Span(u64);
+pub struct Duration(u64);
 
-impl Span {
+impl Duration {
     /// No time at all.
-    pub const ZERO: Span = Span(0);
+    pub const ZERO: Duration = Duration(0);
 
     /// 2^62 ns, about 146 years. The sum of two such spans does not overflow.
-    pub const MAX: Span = Span(1 << 62);
+    pub const MAX: Duration = Duration(1 << 62);
 
-    /// A span of whole nanoseconds, clamped to [`Span::MAX`].
-    pub const fn from_nanos(nanos: u64) -> Span {
-        if nanos > Span::MAX.0 {
-            Span::MAX
+    /// A span of whole nanoseconds, clamped to [`Duration::MAX`].
+    pub const fn from_nanos(nanos: u64) -> Duration {
+        if nanos > Duration::MAX.0 {
+            Duration::MAX
         } else {
-            Span(nanos)
+            Duration(nanos)
         }
     }
 
     /// A span of milliseconds. Negative values and NaN become zero; large values become
-    /// [`Span::MAX`].
-    pub fn from_millis_f64(millis: f64) -> Span {
-        Span::from_nanos_f64(millis * 1e6)
+    /// [`Duration::MAX`].
+    pub fn from_millis_f64(millis: f64) -> Duration {
+        Duration::from_nanos_f64(millis * 1e6)
     }
 
     /// A span of nanoseconds, rounded. Negative values and NaN become zero; large values become
-    /// [`Span::MAX`].
+    /// [`Duration::MAX`].
     #[inline]
-    pub fn from_nanos_f64(nanos: f64) -> Span {
+    pub fn from_nanos_f64(nanos: f64) -> Duration {
         // Processors convert to signed integers faster than to unsigned ones.
         let rounded = (nanos + 0.5) as i64;
-        Span(rounded.clamp(0, Span::MAX.signed_nanos()).cast_unsigned())
+        Duration(
+            rounded
+                .clamp(0, Duration::MAX.signed_nanos())
+                .cast_unsigned(),
+        )
     }
 
     /// The length in nanoseconds, which is exact.
@@ -174,8 +178,8 @@ impl Span {
 
     /// Half of the span, rounded down.
     #[must_use]
-    pub const fn half(self) -> Span {
-        Span(self.0 / 2)
+    pub const fn half(self) -> Duration {
+        Duration(self.0 / 2)
     }
 
     /// Formats the span as a scenario would write it, with one unit and this many significant
@@ -198,31 +202,31 @@ impl Span {
 }
 
 /// The exact length, with as many units as that takes: `1m 30s`.
-impl fmt::Display for Span {
+impl fmt::Display for Duration {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        humantime::format_duration(Duration::from_nanos(self.0)).fmt(formatter)
+        humantime::format_duration(StdDuration::from_nanos(self.0)).fmt(formatter)
     }
 }
 
-impl Add for Span {
-    type Output = Span;
+impl Add for Duration {
+    type Output = Duration;
 
-    fn add(self, other: Span) -> Span {
-        Span::from_nanos(self.0 + other.0)
+    fn add(self, other: Duration) -> Duration {
+        Duration::from_nanos(self.0 + other.0)
     }
 }
 
-impl AddAssign for Span {
-    fn add_assign(&mut self, other: Span) {
+impl AddAssign for Duration {
+    fn add_assign(&mut self, other: Duration) {
         *self = *self + other;
     }
 }
 
-impl Sub for Span {
-    type Output = Span;
+impl Sub for Duration {
+    type Output = Duration;
 
     /// Returns zero if `other` is longer.
-    fn sub(self, other: Span) -> Span {
-        Span(self.0.saturating_sub(other.0))
+    fn sub(self, other: Duration) -> Duration {
+        Duration(self.0.saturating_sub(other.0))
     }
 }

@@ -13,7 +13,7 @@ use crate::source::{Loaded, Request};
 
 /// Loads the cases that `run` would simulate, and prints their size.
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
-    let request = Request::of(&args.cases)?;
+    let request = Request::new(&args.cases)?;
     if args.resolved {
         // The values come first, because they help to understand an error.
         print_scenario(&request.resolved()?)?;

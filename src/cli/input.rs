@@ -12,8 +12,8 @@ use cap_fs_ext::MetadataExt;
 
 use edgelag_base::SourceFile;
 
-/// The paths of all inputs of this process. Scenarios open files wherever they are loaded, so a list
-/// that each command passed along would miss some.
+/// The paths of all inputs of this process. Scenarios open files wherever they are loaded, so a
+/// list that each command passed along would miss some.
 static INPUTS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 fn inputs() -> MutexGuard<'static, BTreeSet<PathBuf>> {
@@ -27,10 +27,12 @@ pub fn register(paths: impl IntoIterator<Item: AsRef<Path>>) {
 
 /// Whether a path leads to an input, under any of its names.
 pub(super) fn is_input(path: &Path) -> bool {
-    let Some(file) = FileId::of(path) else {
+    let Some(file) = FileId::new(path) else {
         return false;
     };
-    inputs().iter().any(|input| FileId::of(input) == Some(file))
+    inputs()
+        .iter()
+        .any(|input| FileId::new(input) == Some(file))
 }
 
 /// What all names of a file have in common: spellings of its path, symbolic links and hard links.
@@ -42,7 +44,7 @@ struct FileId {
 
 impl FileId {
     /// `None` unless the path leads to a regular file that can be read.
-    fn of(path: &Path) -> Option<FileId> {
+    fn new(path: &Path) -> Option<FileId> {
         // Windows has these numbers only for open files.
         let metadata = cap_std::fs::Metadata::from_file(&open_regular(path).ok()?).ok()?;
         Some(FileId {

@@ -80,9 +80,10 @@ fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
     Ok(manifest)
 }
 
-/// The text of a manifest with the checksums of new files. One that already has them keeps its bytes.
+/// The text of a manifest with the checksums of new files. One that already has them keeps its
+/// bytes.
 fn with_checksums(mut manifest: ManifestFile, files: &[ResultFile]) -> Vec<u8> {
-    let earlier = Checksums::of_manifest(&manifest.json);
+    let earlier = Checksums::from_manifest(&manifest.json);
     let mut checksums = earlier.clone();
     checksums.add(files);
     if checksums == earlier {

@@ -59,7 +59,7 @@ impl CaseRun {
     }
 
     /// Summarises the trials of a case.
-    pub(crate) fn of(outcome: &CaseTrials) -> CaseRun {
+    pub(crate) fn new(outcome: &CaseTrials) -> CaseRun {
         CaseRun {
             label: outcome.case.label.clone(),
             execution: outcome.execution,
@@ -71,10 +71,10 @@ impl CaseRun {
 
 impl Results {
     /// Computes the results of all cases.
-    pub fn of(outcomes: &[CaseTrials]) -> Results {
-        let failure_metrics = FailureMetrics::of(outcomes);
+    pub fn new(outcomes: &[CaseTrials]) -> Results {
+        let failure_metrics = FailureMetrics::new(outcomes);
         let cases = parallel::map(outcomes, |outcome| {
-            Results::of_case(outcome, &failure_metrics)
+            Results::from_case(outcome, &failure_metrics)
         });
 
         let mut results = Results::default();
@@ -86,13 +86,13 @@ impl Results {
 
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
     /// the same metrics.
-    pub fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
+    pub fn from_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
         // An unknown queue affects all results besides the summary, which omits single rows.
         let emptied = outcome.unknown_queue().map(|_| outcome.emptied());
         let known = emptied.as_ref().unwrap_or(outcome);
 
         let (case_summary, mut curves) = parallel::join(
-            || CaseSummary::of(outcome, failure_metrics),
+            || CaseSummary::new(outcome, failure_metrics),
             || curves(known),
         );
         if emptied.is_some() {
@@ -106,10 +106,10 @@ impl Results {
         summary.push(case_summary);
 
         Results {
-            case_runs: vec![CaseRun::of(outcome)],
+            case_runs: vec![CaseRun::new(outcome)],
             summary,
             curves,
-            faults: Faults::of(known),
+            faults: Faults::new(known),
             assessments: vec![Assessment::new(outcome)],
         }
     }

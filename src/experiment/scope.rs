@@ -3,7 +3,8 @@
 use edgelag_model::case::{Case, Phase};
 use edgelag_model::station::{StationOwner, StationSpec};
 
-/// How files write all namespaces, all locations, or the whole run. No name in a scenario can be this.
+/// How files write all namespaces, all locations, or the whole run. No name in a scenario can be
+/// this.
 const STAR: &str = "*";
 
 /// In the column `namespace`, files write this before the name of a client whose flows a row
@@ -12,8 +13,8 @@ const FLOW_PREFIX: &str = "client.";
 
 /// The namespaces or the flows, the locations and the time that an estimate covers.
 ///
-/// Build it from [`Scope::ALL`], [`Scope::of_namespace`] or [`Scope::of_flow`], and narrow it with
-/// [`Scope::at`] and [`Scope::in_phase`]. It covers the whole run unless it names a phase.
+/// Build it from [`Scope::ALL`], [`Scope::for_namespace`] or [`Scope::for_flow`], and narrow it
+/// with [`Scope::at`] and [`Scope::in_phase`]. It covers the whole run unless it names a phase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Scope {
     subject: Subject,
@@ -40,7 +41,7 @@ impl Scope {
     };
 
     /// One namespace at all locations.
-    pub fn of_namespace(name: &str) -> Scope {
+    pub fn for_namespace(name: &str) -> Scope {
         Scope {
             subject: Subject::Namespace(name.to_owned()),
             ..Scope::ALL
@@ -48,7 +49,7 @@ impl Scope {
     }
 
     /// The flows of the client with this name, wherever their users are.
-    pub fn of_flow(client: &str) -> Scope {
+    pub fn for_flow(client: &str) -> Scope {
         Scope {
             subject: Subject::Flow(format!("{FLOW_PREFIX}{client}")),
             ..Scope::ALL
@@ -63,8 +64,8 @@ impl Scope {
             StationOwner::Namespace(namespace, role) => {
                 let name = &case.namespaces[namespace].name;
                 match role.tier() {
-                    Some(tier) => Scope::of_namespace(&format!("{name}.cache.{}", tier.name())),
-                    None => Scope::of_namespace(name),
+                    Some(tier) => Scope::for_namespace(&format!("{name}.cache.{}", tier.name())),
+                    None => Scope::for_namespace(name),
                 }
             }
         };

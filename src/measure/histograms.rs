@@ -97,7 +97,7 @@ impl Histograms {
             measured.add_times(TimeKind::Unknown, group.clone(), total.distribution());
             if total.lookups > 0.0 && group.operation != Operation::Write {
                 let ratio = share_estimate(total.hits / total.lookups, Some(total.lookups));
-                measured.observations.push(Observation::of_reads(
+                measured.observations.push(Observation::for_reads(
                     MetricName::HitRatio,
                     group.place.as_deref(),
                     ratio,
@@ -130,6 +130,6 @@ impl Total {
 
         let has_mean = !self.lacks_a_sum && self.sum > 0.0;
         let mean = has_mean.then(|| self.sum / self.buckets.values().sum::<f64>());
-        Distribution::of_buckets(&buckets, mean)
+        Distribution::from_buckets(&buckets, mean)
     }
 }

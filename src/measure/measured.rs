@@ -188,7 +188,7 @@ impl Traffic {
         }
     }
 
-    pub(crate) fn of_rates() -> Traffic {
+    pub(crate) fn for_rates() -> Traffic {
         Traffic {
             seconds: None,
             by_place: BTreeMap::new(),

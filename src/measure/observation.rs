@@ -39,7 +39,7 @@ impl Observation {
     }
 
     /// The statistic `rate` of a metric of reads.
-    pub(crate) fn of_reads(
+    pub(crate) fn for_reads(
         metric: MetricName,
         place: Option<&str>,
         estimate: Estimate,

@@ -108,7 +108,7 @@ pub(crate) fn judged(history: &History) -> Result<Vec<Observation>, String> {
     for (location, reads) in visibility(history)? {
         let location = Some(location.as_str());
         if let Some(stale) = reads.stale() {
-            values.push(Observation::of_reads(
+            values.push(Observation::for_reads(
                 MetricName::StaleRate,
                 location,
                 stale,
@@ -120,7 +120,7 @@ pub(crate) fn judged(history: &History) -> Result<Vec<Observation>, String> {
             if let Some(delay) = estimate_between(low, high) {
                 values.push(Observation {
                     stat: stat.to_owned(),
-                    ..Observation::of_reads(MetricName::TVisibility, location, delay)
+                    ..Observation::for_reads(MetricName::TVisibility, location, delay)
                 });
             }
         }

@@ -19,7 +19,7 @@ pub(crate) enum Outcome {
 
 impl Outcome {
     /// By the status of HTTP. Tools write 0 for no answer, and nginx 499 if the client gave up.
-    pub(crate) fn of_status(status: u16) -> Outcome {
+    pub(crate) fn from_status(status: u16) -> Outcome {
         match status {
             0..100 | 408 | 429 | 499.. => Outcome::Failed,
             400.. => Outcome::ClientError,
@@ -112,7 +112,7 @@ impl OutcomeCounts {
             let estimate = share_estimate(share, Some(counts.total()));
             measured.observations.push(Observation {
                 operation: group.operation.simulated().name(),
-                ..Observation::of_reads(MetricName::ErrorRate, group.place.as_deref(), estimate)
+                ..Observation::for_reads(MetricName::ErrorRate, group.place.as_deref(), estimate)
             });
         }
     }

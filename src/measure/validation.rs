@@ -139,7 +139,7 @@ fn is_bounded(estimate: &Estimate) -> bool {
 
 /// Predicts a measured value; `None` if the simulation does not have it.
 pub(crate) fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
-    let summary = CaseSummary::of(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
+    let summary = CaseSummary::new(outcome, &FailureMetrics::new(std::slice::from_ref(outcome)));
 
     let weights = outcome.case.typical_weights(NamespaceIx(0));
 

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::{Dist, standard_exponential};
-use edgelag_base::{LocationIx, NamespaceIx, Probability, Rate, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability, Rate, RngStream, Time};
 
 /// A fault that occurs once or repeatedly.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub struct Fault {
     /// When the fault is active.
     pub schedule: Schedule,
     /// The time until other locations know of the fault and can fail over, if the policy allows it.
-    pub detection_time: Span,
+    pub detection_time: Duration,
 }
 
 edgelag_base::named! {
@@ -70,7 +70,7 @@ pub enum Schedule {
         /// Rate of the Poisson process.
         rate: Rate,
         /// How long each occurrence lasts.
-        duration: Dist<Span>,
+        duration: Dist<Duration>,
     },
 }
 
@@ -105,7 +105,7 @@ impl Fault {
 
     /// How long before any traffic a steady-state fault begins: 30 days. Elections, promotions and
     /// leases are over by then, and time without traffic costs nothing to simulate.
-    const HEAD_START: Span = Span::from_nanos(30 * 86_400 * 1_000_000_000);
+    const HEAD_START: Duration = Duration::from_nanos(30 * 86_400 * 1_000_000_000);
 
     /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
     /// list of the case. `busy` lasts from the start of the first operation until the last one has
@@ -153,12 +153,12 @@ impl Fault {
 /// periods are exponentially distributed.
 fn draw_periods(
     rate: Rate,
-    duration: &Dist<Span>,
+    duration: &Dist<Duration>,
     rng_stream: RngStream,
     trial_end: Time,
 ) -> Vec<Range<Time>> {
     /// A fault must end after it begins.
-    const MIN_DURATION: Span = Span::from_nanos(1);
+    const MIN_DURATION: Duration = Duration::from_nanos(1);
 
     let per_second = rate.as_per_second();
     if per_second == 0.0 {
@@ -170,7 +170,7 @@ fn draw_periods(
     let mut inactive_since = Time::ZERO;
     loop {
         let gap_seconds = standard_exponential(&mut rng) / per_second;
-        let start = inactive_since + Span::from_nanos_f64(gap_seconds * 1e9);
+        let start = inactive_since + Duration::from_nanos_f64(gap_seconds * 1e9);
         if start >= trial_end {
             return periods;
         }
@@ -207,7 +207,7 @@ pub enum FaultEffect {
         /// The locations that are slow.
         at: Vec<LocationIx>,
         /// Delay added to every message they send.
-        added: Span,
+        added: Duration,
         /// Factor on the service times of their servers, 1 or more.
         factor: f64,
     },
@@ -369,7 +369,7 @@ pub enum LinkImpairment {
     /// Messages take longer.
     Slow {
         /// Delay added to each message.
-        added: Span,
+        added: Duration,
         /// Factor on the normal delay.
         factor: f64,
     },

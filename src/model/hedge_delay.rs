@@ -10,14 +10,14 @@ use serde::Deserialize;
 use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
-use edgelag_base::{Probability, Span};
+use edgelag_base::{Duration, Probability};
 use edgelag_stats::{Resolution, RunningQuantile};
 
 /// The hedging delay: a fixed time or a measured quantile.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum HedgeAfter {
     /// A fixed time.
-    Time(Span),
+    Time(Duration),
     /// This quantile of the latencies of earlier reads, above 0 and below 1.
     Quantile(Probability),
 }
@@ -50,7 +50,7 @@ impl HedgeAfter {
     }
 }
 
-/// Accepts a time or a table. Bare numbers are passed on to [`Span`] as well, because its error
+/// Accepts a time or a table. Bare numbers are passed on to [`Duration`] as well, because its error
 /// advises which unit to add.
 struct HedgeAfterVisitor;
 
@@ -62,15 +62,15 @@ impl<'de> Visitor<'de> for HedgeAfterVisitor {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<HedgeAfter, E> {
-        Span::deserialize(StrDeserializer::new(text)).map(HedgeAfter::Time)
+        Duration::deserialize(StrDeserializer::new(text)).map(HedgeAfter::Time)
     }
 
     fn visit_i64<E: Error>(self, number: i64) -> Result<HedgeAfter, E> {
-        Span::deserialize(I64Deserializer::new(number)).map(HedgeAfter::Time)
+        Duration::deserialize(I64Deserializer::new(number)).map(HedgeAfter::Time)
     }
 
     fn visit_f64<E: Error>(self, number: f64) -> Result<HedgeAfter, E> {
-        Span::deserialize(F64Deserializer::new(number)).map(HedgeAfter::Time)
+        Duration::deserialize(F64Deserializer::new(number)).map(HedgeAfter::Time)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<HedgeAfter, A::Error> {
@@ -92,7 +92,7 @@ impl JsonSchema for HedgeAfter {
     }
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let time = generator.subschema_for::<Span>();
+        let time = generator.subschema_for::<Duration>();
         let measured = generator.subschema_for::<MeasuredSpec>();
         json_schema!({ "anyOf": [time, measured] })
     }
@@ -126,7 +126,7 @@ impl<Measurer> Default for LatencyQuantiles<Measurer> {
 
 impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
     /// Adds the latency of a read that stands for `weight` reads.
-    pub fn record(&mut self, measurer: Measurer, latency: Span, weight: u64) {
+    pub fn record(&mut self, measurer: Measurer, latency: Duration, weight: u64) {
         let measured = self.latencies.entry(measurer).or_insert_with(|| Measured {
             reads: 0,
             latencies: RunningQuantile::new(Resolution::Coarse),
@@ -136,7 +136,7 @@ impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
     }
 
     /// The current hedging delay; `None` if too few reads have been measured.
-    pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Span> {
+    pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Duration> {
         let share = match after {
             HedgeAfter::Time(delay) => return Some(delay),
             HedgeAfter::Quantile(share) => share,
@@ -146,6 +146,6 @@ impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
         if *reads < MIN_READS {
             return None;
         }
-        latencies.quantile(share.as_f64()).map(Span::from_nanos)
+        latencies.quantile(share.as_f64()).map(Duration::from_nanos)
     }
 }

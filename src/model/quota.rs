@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{KeyId, RateLimit, Span, Time, defaults};
+use edgelag_base::{Duration, KeyId, RateLimit, Time, defaults};
 
 /// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
 /// Each limit is a token bucket that holds one period's requests: `"60/min"` allows a burst of 60,
@@ -239,13 +239,13 @@ impl Quota {
 }
 
 /// The backlog with which the last request of a burst is accepted.
-fn max_backlog(rate: RateLimit) -> Span {
-    Span::from_nanos_f64((rate.burst() - 1.0) * service_time(rate).as_nanos() as f64)
+fn max_backlog(rate: RateLimit) -> Duration {
+    Duration::from_nanos_f64((rate.burst() - 1.0) * service_time(rate).as_nanos() as f64)
 }
 
 /// The time for one request at this rate.
-fn service_time(rate: RateLimit) -> Span {
-    Span::from_nanos_f64(1e9 / rate.as_per_second())
+fn service_time(rate: RateLimit) -> Duration {
+    Duration::from_nanos_f64(1e9 / rate.as_per_second())
 }
 
 #[cfg(test)]
@@ -254,7 +254,7 @@ mod tests {
     use super::*;
 
     fn at(millis: u64) -> Time {
-        Time::ZERO + Span::from_nanos(millis * 1_000_000)
+        Time::ZERO + Duration::from_nanos(millis * 1_000_000)
     }
 
     fn quota(text: &str) -> Quota {

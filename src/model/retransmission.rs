@@ -2,21 +2,21 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 
 /// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
 /// each further loss.
-pub const RETRANSMISSION_TIMEOUT: Span = Span::from_nanos(200_000_000);
+pub const RETRANSMISSION_TIMEOUT: Duration = Duration::from_nanos(200_000_000);
 /// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
 const MAX_DOUBLINGS: u32 = 9;
 
 /// After this time without an answer, replicas open a new connection. It is the default of Redis
 /// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
-const REPLACED_AFTER: Span = Span::from_nanos(60_000_000_000);
+const REPLACED_AFTER: Duration = Duration::from_nanos(60_000_000_000);
 
 /// The time until a connection sends a message again that was lost `losses` times before.
-pub fn retransmission_timeout(losses: u32) -> Span {
-    Span::from_nanos(RETRANSMISSION_TIMEOUT.as_nanos() << losses.min(MAX_DOUBLINGS))
+pub fn retransmission_timeout(losses: u32) -> Duration {
+    Duration::from_nanos(RETRANSMISSION_TIMEOUT.as_nanos() << losses.min(MAX_DOUBLINGS))
 }
 
 /// The time at which connections that lost a message at the beginning of a link failure work again:

@@ -11,7 +11,7 @@ use serde::de::value::{I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
 edgelag_base::named! {
     /// The kinds of work that servers do.
@@ -56,7 +56,7 @@ impl ServerRole {
 #[derive(Clone, Debug)]
 pub enum ServiceSpec<T> {
     /// The same time for each kind of work.
-    All(Dist<Span>),
+    All(Dist<Duration>),
     /// A time for some kinds of work.
     ByKind(T),
 }
@@ -67,7 +67,7 @@ pub trait ServiceTable {
     const KINDS: &[ServiceKind];
 
     /// The time that it sets for a kind of work, if any.
-    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>>;
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>>;
 }
 
 impl<T: ServiceTable> ServiceSpec<T> {
@@ -102,7 +102,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ServiceVisitor<T> {
         let first_key = map.next_key::<String>()?;
 
         let table = MapAccessDeserializer::new(map);
-        if first_key.is_some_and(|key| Dist::<Span>::has_key(&key)) {
+        if first_key.is_some_and(|key| Dist::<Duration>::has_key(&key)) {
             Dist::deserialize(table).map(ServiceSpec::All)
         } else {
             T::deserialize(table).map(ServiceSpec::ByKind)
@@ -122,7 +122,7 @@ impl<T: JsonSchema + ServiceTable> JsonSchema for ServiceSpec<T> {
     }
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
-        let all = generator.subschema_for::<Dist<Span>>();
+        let all = generator.subschema_for::<Dist<Duration>>();
         let by_kind = generator.subschema_for::<T>();
         let keys: Vec<&str> = T::KINDS.iter().map(|kind| kind.name()).collect();
         json_schema!({ "anyOf": [all, by_kind], "x-short-for": keys })
@@ -134,15 +134,15 @@ impl<T: JsonSchema + ServiceTable> JsonSchema for ServiceSpec<T> {
 #[serde(deny_unknown_fields)]
 pub struct CacheService {
     /// Time to answer a read from the cache; none by default.
-    hit: Option<Dist<Span>>,
+    hit: Option<Dist<Duration>>,
     /// Time to store a fetched value in the cache; none by default.
-    fill: Option<Dist<Span>>,
+    fill: Option<Dist<Duration>>,
 }
 
 impl ServiceTable for CacheService {
     const KINDS: &[ServiceKind] = &[ServiceKind::Hit, ServiceKind::Fill];
 
-    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         match kind {
             ServiceKind::Hit => self.hit.as_ref(),
             ServiceKind::Fill => self.fill.as_ref(),
@@ -153,17 +153,17 @@ impl ServiceTable for CacheService {
 
 /// The service time of one request, by kind of work.
 #[derive(Clone, Debug, Default)]
-pub struct ServiceTimes([Option<Dist<Span>>; ServiceKind::ALL.len()]);
+pub struct ServiceTimes([Option<Dist<Duration>>; ServiceKind::ALL.len()]);
 
 impl ServiceTimes {
     /// The times that a function returns for each kind of work.
-    pub fn from_fn<'a>(time: impl Fn(ServiceKind) -> Option<&'a Dist<Span>>) -> ServiceTimes {
+    pub fn from_fn<'a>(time: impl Fn(ServiceKind) -> Option<&'a Dist<Duration>>) -> ServiceTimes {
         ServiceTimes(ServiceKind::ALL.map(|kind| time(kind).cloned()))
     }
 
     /// The service time of one piece of work; `None` if it takes no time.
     #[inline]
-    pub fn of(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+    pub fn of(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         self.0[kind as usize].as_ref()
     }
 
@@ -255,8 +255,8 @@ mod tests {
     use super::waiting_probability;
 
     /// M/M/1 waits with the probability ρ, and M/M/2 with 2ρ² / (1 + ρ). For many servers, the
-    /// limit is 1 / (1 + β Φ(β) / φ(β)) with c = a + β √a (Halfin and Whitt, Operations Research 29,
-    /// 1981), which is 0.2234 at β = 1.
+    /// limit is 1 / (1 + β Φ(β) / φ(β)) with c = a + β √a (Halfin and Whitt, Operations Research
+    /// 29, 1981), which is 0.2234 at β = 1.
     #[test]
     fn waiting_follows_closed_forms() {
         assert!((waiting_probability(1.0, 0.3) - 0.3).abs() < 1e-12);

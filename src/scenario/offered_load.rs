@@ -3,7 +3,7 @@
 
 use std::cell::LazyCell;
 
-use edgelag_base::{KeyId, LocationIx, Probability, RngStream, Span, StationIx, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, Probability, RngStream, StationIx, Time};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
 use edgelag_model::station::{ServerRole, ServiceKind};
@@ -192,12 +192,12 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
     )
 }
 
-/// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key with
-/// r reads per second, it is 1 / (1 + r × TTL).
-pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Span) -> f64 {
+/// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key
+/// with r reads per second, it is 1 / (1 + r × TTL).
+pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Duration) -> f64 {
     // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
     let ttl = ttl.as_secs_f64();
-    let mut rng = RngStream::of_trial(0, 0).rng();
+    let mut rng = RngStream::for_trial(0, 0).rng();
     let mut sum = 0.0;
     for _ in 0..KEY_DRAWS {
         let key = popularity.sample(Time::ZERO, &mut rng);
@@ -252,7 +252,7 @@ pub(crate) fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<Aske
         })
         .collect();
     for draw in 0..REPLICA_DRAWS {
-        let read = route.for_request(KeyId(draw), RngStream::of_trial(0, draw));
+        let read = route.for_request(KeyId(draw), RngStream::for_trial(0, draw));
         read.for_each_asked(|replica| {
             replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
         });

@@ -1,10 +1,11 @@
 //! Chooses the warm-up, the duration and the number of trials that a scenario leaves out.
 //!
-//! A trial is as short as the scenario's time scales allow, and precision comes from more trials. So
-//! no work is wasted when a run continues, and all choices are made before anything is simulated.
+//! A trial is as short as the scenario's time scales allow, and precision comes from more trials.
+//! So no work is wasted when a run continues, and all choices are made before anything is
+//! simulated.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Span, Spanned, Time};
+use edgelag_base::{Duration, Spanned, Time};
 use edgelag_model::case::{Case, Population, Rounds};
 use edgelag_model::faults::Schedule;
 use edgelag_model::workload::{ArrivalProcess, ArrivalsSpec};
@@ -22,7 +23,8 @@ const MIN_OPERATIONS: f64 = 15_000.0;
 const WANTED_WRITES: f64 = 20.0;
 const WANTED_FAULTS: f64 = 3.0;
 
-/// The clients of a closed loop all start at once. After this many requests each, that is negligible.
+/// The clients of a closed loop all start at once. After this many requests each, that is
+/// negligible.
 const MIN_CYCLES: f64 = 100.0;
 
 /// Waiting for those events makes a trial at most this large, unless it is sampled.
@@ -48,8 +50,8 @@ const DAY: f64 = 86_400.0;
 /// The time axis of a trial.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Times {
-    pub(crate) warmup: Span,
-    pub(crate) duration: Span,
+    pub(crate) warmup: Duration,
+    pub(crate) duration: Duration,
 }
 
 impl Times {
@@ -69,8 +71,8 @@ impl Times {
     }
 }
 
-/// Whether it matters when something happens in a trial. Such cases get more trials instead of longer
-/// ones, and can only be compared over the same time.
+/// Whether it matters when something happens in a trial. Such cases get more trials instead of
+/// longer ones, and can only be compared over the same time.
 pub(crate) fn has_timeline(case: &Case) -> bool {
     let has_trace = case.populations.iter().any(|it| it.trace.is_some());
     has_trace || has_daily_pattern(case) || !case.fixed_incidents().is_empty()
@@ -82,15 +84,15 @@ fn has_daily_pattern(case: &Case) -> bool {
 }
 
 /// The warm-up that a case needs. Only traces need any; other clients start before time zero.
-pub(crate) fn needed_warmup(case: &Case, file: &ScenarioFile) -> Span {
+pub(crate) fn needed_warmup(case: &Case, file: &ScenarioFile) -> Duration {
     match file.start {
         StartSpec::Stationary => warmup_of_traces(case),
-        StartSpec::Cold => Span::ZERO,
+        StartSpec::Cold => Duration::ZERO,
     }
 }
 
 /// Chooses the duration. `case` was resolved from `file` with [`UNLIMITED_DURATION`].
-pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Span) -> Span {
+pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Duration) -> Duration {
     let scale = time_scale(case).as_secs_f64();
     let warmup = warmup.as_secs_f64();
 
@@ -143,8 +145,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     wanted.min(MAX_SETTLING_TIME.as_secs_f64())
 }
 
-/// Whether a sample is used as soon as it saves work. With queues, quotas and faults, simulating all
-/// keys tells more, unless that would meet hardly any write.
+/// Whether a sample is used as soon as it saves work. With queues, quotas and faults, simulating
+/// all keys tells more, unless that would meet hardly any write.
 pub(crate) fn is_sampled_early(case: &Case) -> bool {
     let rate: f64 = case
         .populations
@@ -180,9 +182,9 @@ fn end_of_incidents(case: &Case, file: &ScenarioFile, warmup: f64, scale: f64) -
     let backlog = of_peaks.max(of_faults);
 
     let mut end: f64 = 0.0;
-    let mut add = |start: Option<Span>, length: Option<Span>| {
-        let start = start.map(Span::as_secs_f64);
-        let Some(length) = length.map(Span::as_secs_f64) else {
+    let mut add = |start: Option<Duration>, length: Option<Duration>| {
+        let start = start.map(Duration::as_secs_f64);
+        let Some(length) = length.map(Duration::as_secs_f64) else {
             // It lasts until the end of the trial, or it is the steady state.
             let lasting = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_CALM));
             end = end.max(start.map_or(0.0, lasting));
@@ -225,8 +227,8 @@ fn round_up(seconds: f64) -> f64 {
         .unwrap_or(DAY * (seconds / DAY).ceil())
 }
 
-fn from_seconds(seconds: f64) -> Span {
-    Span::from_nanos_f64(1e9 * seconds).min(UNLIMITED_DURATION)
+fn from_seconds(seconds: f64) -> Duration {
+    Duration::from_nanos_f64(1e9 * seconds).min(UNLIMITED_DURATION)
 }
 
 /// The least whole `effort` with which a case gets its first round, if it has less.

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, NamespaceIx, RateLimit, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
 use edgelag_model::case::{Case, KeyMix, Namespace, Population, Stream};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
@@ -20,7 +20,7 @@ use crate::offered_load::{FULL_LOAD, estimate_loads};
 use crate::spec::file::StartSpec;
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
-const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);
+const LAG_SETTLING_TIME: Duration = Duration::from_nanos(1_000_000_000);
 /// How often a cache of limited capacity must fill before it is in its long-run state. A cache that
 /// fills in 10 s is taken to have settled after `TURNOVERS` × 10 s.
 pub const TURNOVERS: f64 = 2.0;
@@ -37,11 +37,12 @@ const RARE_DRAWS: f64 = 1_000.0;
 /// After this many mean times between events, less than 1% of a start is left.
 const RELAXATION_TIMES: f64 = 5.0;
 
-/// Closer to saturation, settling times explode, and the estimate of the load is too coarse for them.
+/// Closer to saturation, settling times explode, and the estimate of the load is too coarse for
+/// them.
 const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
-pub(crate) const MAX_SETTLING_TIME: Span = Span::from_nanos(3_650 * 86_400 * 1_000_000_000);
+pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_400 * 1_000_000_000);
 
 /// Sets the time at which the clients of each namespace begin, and which values exist then.
 pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
@@ -60,8 +61,8 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
     // Each round carries the earliest begin one namespace further along a chain.
     while begin_with_partners(case) {}
 
-    // Empty caches would flood the servers, whose backlog can outlast the lead or start a retry storm.
-    // Closed loops cannot flood them, but would race ahead without queues.
+    // Empty caches would flood the servers, whose backlog can outlast the lead or start a retry
+    // storm. Closed loops cannot flood them, but would race ahead without queues.
     if case.has_queues() && case.closed_loop_clients().next().is_none() {
         let cached = case
             .namespace_indices()
@@ -146,16 +147,16 @@ fn begin_with_partners(case: &mut Case) -> bool {
 }
 
 /// The lead after which all namespaces are in the steady state.
-pub(crate) fn longest_lead(case: &Case) -> Span {
+pub(crate) fn longest_lead(case: &Case) -> Duration {
     let early = case
         .namespace_indices()
         .filter(|&it| can_start_early(case, it));
     early.map(|it| lead(case, it)).max().unwrap_or_default()
 }
 
-/// The time that the caches of traced namespaces need to fill. A trace has no operations before time
-/// zero, so the warm-up must cover it.
-pub(crate) fn warmup_of_traces(case: &Case) -> Span {
+/// The time that the caches of traced namespaces need to fill. A trace has no operations before
+/// time zero, so the warm-up must cover it.
+pub(crate) fn warmup_of_traces(case: &Case) -> Duration {
     let traced = case
         .namespace_indices()
         .filter(|&index| !can_start_early(case, index) && case.clients(index).next().is_some());
@@ -164,7 +165,7 @@ pub(crate) fn warmup_of_traces(case: &Case) -> Span {
 }
 
 /// How long before time zero the clients of a namespace start.
-fn lead(case: &Case, index: NamespaceIx) -> Span {
+fn lead(case: &Case, index: NamespaceIx) -> Duration {
     let expiries = case.writers(index).filter_map(|writers| {
         let expiry = writers.expires.as_ref()?.rare(RARE_DRAWS);
         // When a miss comes depends on the value before it.
@@ -180,8 +181,8 @@ fn lead(case: &Case, index: NamespaceIx) -> Span {
     let of_traffic = longest_wait_of_flows(case, index) + queue_settling_time(case);
 
     let settling_time = of_data + unless_negligible(case, of_traffic);
-    if settling_time == Span::ZERO {
-        return Span::ZERO;
+    if settling_time == Duration::ZERO {
+        return Duration::ZERO;
     }
 
     // A trial that is shorter than this has no such delays.
@@ -190,7 +191,7 @@ fn lead(case: &Case, index: NamespaceIx) -> Span {
 }
 
 /// The time after which the replicas of a namespace no longer show that they started alike.
-fn store_settling_time(case: &Case, index: NamespaceIx) -> Span {
+fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let lag_of = |index: NamespaceIx| {
         let Namespace {
             policy, placement, ..
@@ -208,7 +209,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Span {
     // What a replica has missed stays old until it is repaired, or written again.
     let namespace = &case.namespaces[index];
     let until_repair = if has_permanent_cut(case) {
-        Span::MAX
+        Duration::MAX
     } else {
         namespace.policy.time_to_repair()
     };
@@ -220,7 +221,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Span {
     if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
         let between_writes = 1.0 / limit.as_per_second();
         if between_writes > LAG_SETTLING_TIME.as_secs_f64() {
-            time += Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
+            time += Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
         }
     }
 
@@ -244,19 +245,19 @@ fn has_permanent_cut(case: &Case) -> bool {
     permanent.any(|fault| is_cut(&fault.effect))
 }
 
-/// The time after which nearly all keys have been written, if they are equally popular; zero without
-/// writes.
-fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Span {
+/// The time after which nearly all keys have been written, if they are equally popular; zero
+/// without writes.
+fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
     let write_rate = case.write_rate(index);
     if write_rate == 0.0 {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
     let between_writes = case.namespaces[index].catalogue.count() as f64 / write_rate;
-    Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes)
+    Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes)
 }
 
 /// The longest time for which the past of a case matters.
-pub(crate) fn time_scale(case: &Case) -> Span {
+pub(crate) fn time_scale(case: &Case) -> Duration {
     let flows = case
         .namespace_indices()
         .map(|it| longest_wait_of_flows(case, it));
@@ -269,7 +270,7 @@ pub(crate) fn time_scale(case: &Case) -> Span {
 /// The relaxation time of an M/M/c queue is S / (c (1 − √ρ)²) (P. Morse, Stochastic properties of
 /// waiting lines, Operations Research 3(3), 1955). A queue with K places has settled once it could
 /// have filled or emptied, after K S / (c |ρ − 1|). Any other overloaded queue never settles.
-fn queue_settling_time(case: &Case) -> Span {
+fn queue_settling_time(case: &Case) -> Duration {
     let mut longest: f64 = 0.0;
     for (station, servers, utilization) in utilizations(case) {
         let times = station.mean_service.into_iter().flatten();
@@ -285,7 +286,7 @@ fn queue_settling_time(case: &Case) -> Span {
             longest = longest.max(time).max(service);
         }
     }
-    let of_servers = Span::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
+    let of_servers = Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
     of_servers.max(time_behind_caches(case))
 }
 
@@ -333,16 +334,16 @@ impl QuotaLoad {
         self.load >= 1.0
     }
 
-    /// The level of a bucket is a random walk, which forgets its start after about 1 / (ρ − 1)² steps,
-    /// or once it could have crossed the bucket.
-    fn settling_time(&self) -> Span {
+    /// The level of a bucket is a random walk, which forgets its start after about 1 / (ρ − 1)²
+    /// steps, or once it could have crossed the bucket.
+    fn settling_time(&self) -> Duration {
         /// After this many periods, a bucket with half of the allowed load is full again.
         const PERIODS_TO_REFILL: f64 = 2.0;
 
         // Below the limit, a bucket is empty with a probability of about e^(−2 (1 − ρ) burst).
         let saved = self.rate.burst() - 1.0;
         if (1.0 - self.load) * saved > RELAXATION_TIMES {
-            return Span::ZERO;
+            return Duration::ZERO;
         }
 
         let distance = (self.load - 1.0).abs().max(MIN_DISTANCE_FROM_SATURATION);
@@ -350,7 +351,7 @@ impl QuotaLoad {
         if self.starts_empty() && self.is_upper_bound {
             requests += PERIODS_TO_REFILL * saved;
         }
-        Span::from_nanos_f64(1e9 * requests / self.rate.as_per_second())
+        Duration::from_nanos_f64(1e9 * requests / self.rate.as_per_second())
     }
 }
 
@@ -365,17 +366,17 @@ fn exhaust_quota(case: &mut Case, index: NamespaceIx) {
 
 /// The time that queues get after the caches have filled. The load behind caches has only a lower
 /// bound, so it is a share of the time that those take.
-fn time_behind_caches(case: &Case) -> Span {
+fn time_behind_caches(case: &Case) -> Duration {
     const SHARE_OF_FILLING: f64 = 0.25;
 
     if !case.has_queues() {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
     let early = case
         .namespace_indices()
         .filter(|&it| can_start_early(case, it));
     let filling = early.map(|it| cache_settling_time(case, it)).max();
-    Span::from_nanos_f64(SHARE_OF_FILLING * 1e9 * filling.unwrap_or_default().as_secs_f64())
+    Duration::from_nanos_f64(SHARE_OF_FILLING * 1e9 * filling.unwrap_or_default().as_secs_f64())
 }
 
 /// How many times as long as an incident the servers may need to work off its backlog. During the
@@ -413,7 +414,7 @@ fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
 ///
 /// Another lead gives a trial other arrivals. So negligible times get none, and cases that differ
 /// only in them still compare the same operations.
-fn unless_negligible(case: &Case, settling_time: Span) -> Span {
+fn unless_negligible(case: &Case, settling_time: Duration) -> Duration {
     /// The share of the measured time that may be unsettled.
     const NEGLIGIBLE_SHARE: f64 = 0.01;
 
@@ -422,19 +423,19 @@ fn unless_negligible(case: &Case, settling_time: Span) -> Span {
         .since(case.warmup);
     let measured = case.duration.since(case.warmup);
     if uncovered.as_secs_f64() <= NEGLIGIBLE_SHARE * measured.as_secs_f64() {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
     uncovered
 }
 
 /// How long flows usually wait before their last step in a namespace. Its traffic is complete only
 /// that long after the first flows have begun.
-fn longest_wait_of_flows(case: &Case, index: NamespaceIx) -> Span {
-    let mut longest = Span::ZERO;
+fn longest_wait_of_flows(case: &Case, index: NamespaceIx) -> Duration {
+    let mut longest = Duration::ZERO;
     for flow in &case.flows {
-        let mut waited = Span::ZERO;
+        let mut waited = Duration::ZERO;
         for step in &flow.steps {
-            waited += step.after.as_ref().map_or(Span::ZERO, Dist::median);
+            waited += step.after.as_ref().map_or(Duration::ZERO, Dist::median);
             if step.namespace == index {
                 longest = longest.max(waited);
             }
@@ -455,7 +456,7 @@ fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
 }
 
 /// How long a cache may serve an expired entry because fetches fail. Zero if none can fail.
-fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
+fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     let limits_reads = |quota: QuotaSpec| quota.reads.is_some() || quota.requests.is_some();
     let may_fail_fetches = !case.faults.is_empty()
@@ -463,7 +464,7 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
         || namespace.quota.is_some_and(limits_reads)
         || (namespace.may_fail && case.has_stations_or_links());
     if !may_fail_fetches {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
 
     namespace
@@ -474,10 +475,10 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Span {
 }
 
 /// The time after which the caches of a namespace no longer show that they started empty.
-fn cache_settling_time(case: &Case, index: NamespaceIx) -> Span {
+fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     if !namespace.has_caches() {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
 
     // However slowly a cache fills, each of its entries has expired twice after two lifetimes.
@@ -493,9 +494,9 @@ fn cache_settling_time(case: &Case, index: NamespaceIx) -> Span {
     };
     let keeps_old_values = write_rate > 0.0 && !namespace.tiers().all(is_renewed);
     // A closed loop is far slower than its nominal rate for as long as it misses.
-    let is_hard_to_estimate = (turnover > Span::ZERO && !has_plain_caches(case, index))
+    let is_hard_to_estimate = (turnover > Duration::ZERO && !has_plain_caches(case, index))
         || case.clients(index).any(Population::has_closed_loop);
-    if lifetime < Span::MAX && (keeps_old_values || is_hard_to_estimate) {
+    if lifetime < Duration::MAX && (keeps_old_values || is_hard_to_estimate) {
         return by_expiry;
     }
 
@@ -519,7 +520,8 @@ fn cache_settling_time(case: &Case, index: NamespaceIx) -> Span {
     by_traffic.min(by_expiry)
 }
 
-/// Whether [`cache_turnover_time`] is accurate: for LRU or FIFO caches with steady reads of one namespace.
+/// Whether [`cache_turnover_time`] is accurate: for LRU or FIFO caches with steady reads of one
+/// namespace.
 fn has_plain_caches(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let mut edges =
@@ -543,23 +545,23 @@ fn has_plain_caches(case: &Case, index: NamespaceIx) -> bool {
 }
 
 /// The time after which the caches have all keys, or have evicted what they got first.
-fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Span) -> Span {
+fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration {
     let namespace = &case.namespaces[index];
     let key_count = namespace.catalogue.count() as f64;
     let sub_caches = namespace.tiers().map(|tier| tier.sub_caches).max();
-    let requests = requests_to_see_all(&KeyMix::of_reads(case, index));
+    let requests = requests_to_see_all(&KeyMix::for_reads(case, index));
 
-    let mut longest = Span::ZERO;
+    let mut longest = Duration::ZERO;
     for location in location_indices(case) {
         let rate = gets_per_second_at(case, index, location) / f64::from(sub_caches.unwrap_or(1));
         let edge = namespace.limited_caches(Tier::Edge, location);
         let evicting = edge.filter(|it| it.entries < key_count && namespace.tiers().count() == 1);
         let time = match evicting.map(|edge| edge.capacity.eviction) {
-            _ if rate == 0.0 => Span::ZERO,
+            _ if rate == 0.0 => Duration::ZERO,
             Some(EvictionSpec::Lru) => turnover,
             // The other policies remember older reads, too.
             Some(_) => turnover + turnover,
-            None => Span::from_nanos_f64(1e9 * requests / rate),
+            None => Duration::from_nanos_f64(1e9 * requests / rate),
         };
         longest = longest.max(time);
     }
@@ -568,7 +570,7 @@ fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Span) -> Span {
 
 /// The number of requests after which hardly any is the first one for its key.
 fn requests_to_see_all(keys: &KeyMix) -> f64 {
-    let distinct = |requests| keys.expected_distinct(requests, Span::ZERO);
+    let distinct = |requests| keys.expected_distinct(requests, Duration::ZERO);
     let mut requests = 1.0;
     loop {
         let more = SEARCH_STEP * requests;
@@ -580,13 +582,13 @@ fn requests_to_see_all(keys: &KeyMix) -> f64 {
 }
 
 /// The longest time for which caches serve a value after a replica has sent it, summed over all
-/// tiers. Only failing fetches can extend this time. [`Span::MAX`] if entries need not end.
-fn longest_lifetime(namespace: &Namespace) -> Span {
-    let mut lifetime = Span::ZERO;
+/// tiers. Only failing fetches can extend this time. [`Duration::MAX`] if entries need not end.
+fn longest_lifetime(namespace: &Namespace) -> Duration {
+    let mut lifetime = Duration::ZERO;
     for tier in namespace.lifetimes() {
         // With polls, even the entry of a key that was read only once stays.
         if tier.is_unbounded() {
-            return Span::MAX;
+            return Duration::MAX;
         }
         lifetime += tier.max_added;
     }
@@ -599,9 +601,9 @@ fn longest_lifetime(namespace: &Namespace) -> Span {
 /// One turnover lasts until as many different keys have been requested as fit into the cache. This
 /// is known as the characteristic time of the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web
 /// caching systems, IEEE JSAC 20(7), 2002).
-fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
+fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
     let key_count = case.namespaces[index].catalogue.count() as f64;
-    let keys = KeyMix::of_reads(case, index);
+    let keys = KeyMix::for_reads(case, index);
 
     // `requests_to_fill` is slow, and most locations have the same capacity, so its results are
     // reused.
@@ -620,7 +622,7 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
             longest_seconds = longest_seconds.max(requests / rate_per_cache);
         }
     }
-    Span::from_nanos_f64(TURNOVERS * 1e9 * longest_seconds)
+    Duration::from_nanos_f64(TURNOVERS * 1e9 * longest_seconds)
 }
 
 /// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in
@@ -638,7 +640,7 @@ pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f
 
     let mut requests = wanted;
     loop {
-        if keys.expected_distinct(requests, Span::ZERO) >= wanted {
+        if keys.expected_distinct(requests, Duration::ZERO) >= wanted {
             return requests;
         }
         requests *= SEARCH_STEP;

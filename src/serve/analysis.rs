@@ -8,7 +8,7 @@ use tokio::sync::{Semaphore, oneshot};
 
 use edgelag_api::Error;
 use edgelag_api::fixes::{Depth, FixBench};
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_cli::cores;
 use edgelag_cli::failure::CliError;
 use edgelag_explain::{Explanation, FixPlan, Reason, SelectedRead, TrialContext, Why};
@@ -155,7 +155,7 @@ fn analyse(
         single_case: &single_case,
         trial: 0,
     };
-    let mut explanation = Explanation::of(&trial_context, &history, selected);
+    let mut explanation = Explanation::new(&trial_context, &history, selected);
     // The trace has another name for the key.
     explanation.facts.key_name = entry.key;
 
@@ -230,7 +230,7 @@ fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
         about_keys.to_owned(),
     ];
 
-    if namespace.min_ttl() > Span::ZERO {
+    if namespace.min_ttl() > Duration::ZERO {
         advice.push(format!(
             "A shorter TTL makes old values disappear sooner, but the service accepts no less \
              than {} s.",

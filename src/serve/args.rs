@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_cli::args::ForceArg;
 use edgelag_cli::{Hosts, ScenarioArgs};
 
@@ -26,7 +26,7 @@ pub struct ServeArgs {
     pub(crate) clock: Pace,
     /// Simulated time after which the session ends
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::time)]
-    pub(crate) duration: Span,
+    pub(crate) duration: Duration,
     /// Remove the clients of the scenario. By default they read the keys that you have put, which
     /// keeps caches warm
     #[arg(long)]

@@ -6,9 +6,9 @@
 )]
 
 use std::str::FromStr;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration as StdDuration, Instant, SystemTime, UNIX_EPOCH};
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 
 /// How simulated time passes.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -77,16 +77,16 @@ impl Clock {
             return None;
         };
         let (from, at) = self.reached;
-        Some(from + Span::from_nanos_f64(at.elapsed().as_nanos() as f64 * factor))
+        Some(from + Duration::from_nanos_f64(at.elapsed().as_nanos() as f64 * factor))
     }
 
     /// Real time until a simulated time; `None` if the clock is manual.
-    pub(crate) fn until(&self, time: Time) -> Option<Duration> {
+    pub(crate) fn until(&self, time: Time) -> Option<StdDuration> {
         let Pace::Times(factor) = self.pace else {
             return None;
         };
         let remaining = time.since(self.present()?).as_nanos() as f64 / factor;
-        Some(Duration::from_nanos(remaining as u64))
+        Some(StdDuration::from_nanos(remaining as u64))
     }
 }
 

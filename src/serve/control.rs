@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use hyper::{Method, Request};
 use serde_json::json;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_cli::output::print_message;
 
 use crate::clock::Pace;
@@ -23,11 +23,11 @@ pub(crate) async fn respond<B>(
     server: &Server,
     request: &Request<B>,
 ) -> Result<Response, Rejection> {
-    let query = Query::of(request.uri())?;
+    let query = Query::new(request.uri())?;
     let path = segments(request.uri())?.join("/");
     match (request.method(), path.as_str()) {
         (&Method::GET, "edgelag/clock") => {
-            Ok(clock(server.store(request)?.advance(Span::ZERO).await?))
+            Ok(clock(server.store(request)?.advance(Duration::ZERO).await?))
         }
         (&Method::POST, "edgelag/clock") => {
             let pace = query.get("pace").ok_or_else(|| missing("pace"))?;
@@ -85,12 +85,12 @@ fn missing(parameter: &str) -> Rejection {
     Rejection::bad_request(format!("Missing parameter: {parameter}"))
 }
 
-fn span_to_advance(query: &Query) -> Result<Span, Rejection> {
+fn span_to_advance(query: &Query) -> Result<Duration, Rejection> {
     if let Some(text) = query.get("seconds")
         && let Ok(seconds) = text.parse::<f64>()
         && (0.0..=MAX_ADVANCE).contains(&seconds)
     {
-        return Ok(Span::from_nanos_f64(seconds * 1e9));
+        return Ok(Duration::from_nanos_f64(seconds * 1e9));
     }
     Err(Rejection::bad_request(
         "Send the time to advance, for example ?seconds=30",

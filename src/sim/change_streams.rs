@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::dist::{Dist, Lag, LagCycles, wait_for_batch};
-use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::cache::Snapshot;
 
 use crate::context::Context;
@@ -17,7 +17,7 @@ use crate::requests::Request;
 use crate::trial::streams::Purpose;
 
 /// Time after which a change that could not be written is sent again.
-const RESENT_AFTER: Span = Span::from_nanos(1_000_000_000);
+const RESENT_AFTER: Duration = Duration::from_nanos(1_000_000_000);
 
 /// A committed write on its way to another namespace.
 #[derive(Clone, Copy, Debug)]
@@ -78,7 +78,7 @@ impl ChangeStreams {
             let lag = match &stream.lag {
                 Some(lag) if stream.unordered => lag.first_of(Purpose::ChangeLag.of(rng_stream)),
                 Some(lag) => self.ordered_lag(&groups[to], lag, batched),
-                None => Span::ZERO,
+                None => Duration::ZERO,
             };
 
             let mut due = batched + lag;
@@ -98,7 +98,12 @@ impl ChangeStreams {
     }
 
     /// The lag of a change that enters an ordered stream at `at`. These times must not decrease.
-    fn ordered_lag(&mut self, to: &ReplicaGroup, distribution: &Dist<Span>, at: Time) -> Span {
+    fn ordered_lag(
+        &mut self,
+        to: &ReplicaGroup,
+        distribution: &Dist<Duration>,
+        at: Time,
+    ) -> Duration {
         if let Some(constant) = distribution.as_constant() {
             return constant;
         }

@@ -1,7 +1,7 @@
 //! State that all subsystems use: the trial, the clock with its pending events, the active faults,
 //! the trace, and the number of events.
 
-use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
 use crate::budget::Budget;
 use crate::event::Event;
@@ -85,7 +85,7 @@ impl<'a> Context<'a> {
 
     /// Schedules an event `delay` from now.
     #[inline(always)]
-    pub(crate) fn after(&mut self, delay: Span, priority: Priority, event: impl Into<Event>) {
+    pub(crate) fn after(&mut self, delay: Duration, priority: Priority, event: impl Into<Event>) {
         self.at(self.now() + delay, priority, event);
     }
 
@@ -149,7 +149,7 @@ impl<'a> Context<'a> {
         &mut self,
         subject: Subject,
         Endpoints { from, to }: Endpoints,
-        delay: Option<Span>,
+        delay: Option<Duration>,
         payload: Payload,
     ) {
         if self.tracer.is_some()

@@ -1,6 +1,6 @@
 //! Trials that expose internal state, for tests.
 
-use edgelag_base::{Freeing, KeyId, NamespaceIx, Version};
+use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 
 use crate::counters::Observations;
@@ -27,18 +27,19 @@ pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<Observat
     by_location::run(&trial, max_reads_by_key, 1, &|_| true)
 }
 
-/// Runs one trial as [`run_trial`](crate::run_trial) does on one thread, with this freeing.
+/// Runs one trial as [`run_trial`](crate::run_trial) does on one thread, with this garbage
+/// collection.
 ///
 /// # Errors
 /// If the trial exceeds a limit.
-pub fn run_with_freeing(
+pub fn run_with_garbage_collection(
     case: &Case,
     trial: u32,
     execution: Execution,
-    freeing: Freeing,
+    garbage_collection: GarbageCollection,
 ) -> Result<Observations, TrialError> {
     let mut trial = Trial::new(case, trial, &|_| true);
-    trial.freeing = freeing;
+    trial.garbage_collection = garbage_collection;
     run_prepared(trial, execution, 1, &|_| true)
 }
 
@@ -46,9 +47,12 @@ pub fn run_with_freeing(
 ///
 /// # Errors
 /// If the trial exceeds a limit.
-pub fn freed_commits(case: &Case, freeing: Freeing) -> Result<Option<u64>, TrialError> {
+pub fn freed_commits(
+    case: &Case,
+    garbage_collection: GarbageCollection,
+) -> Result<Option<u64>, TrialError> {
     let mut trial = Trial::new(case, 0, &|_| true);
-    trial.freeing = freeing;
+    trial.garbage_collection = garbage_collection;
     let mut world = World::new(&trial, Part::Everything);
     world.run(&|_| true)?;
 
@@ -72,7 +76,7 @@ pub fn run_with_weight(
 ) -> Result<Observations, TrialError> {
     let mut trial = Trial::new(case, trial, on_progress);
     trial.weight_without_sample = weight;
-    trial.freeing = Freeing::Never;
+    trial.garbage_collection = GarbageCollection::Never;
 
     // Like a sampled trial, it runs in order of time.
     let mut observations = run_general(&trial, on_progress)?.expect("nothing is freed");
@@ -111,7 +115,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
             .filter(|&replica| !namespace.spec.policy.is_arbiter(replica))
             .map(|replica| namespace.replicas.latest_version(replica, key))
             .collect();
-        let is_outdated = ledger.is_outranked(key, held[0]);
+        let is_outdated = ledger.is_superseded(key, held[0]);
         versions.push(FinalVersions { held, is_outdated });
     }
     Ok(versions)

@@ -7,7 +7,7 @@
 
 use rustc_hash::FxHashSet;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Time, Version};
 use edgelag_model::cache::{Demand, Tier};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
@@ -48,9 +48,9 @@ pub struct OutsideOperation {
     /// A read, a write or a delete.
     pub kind: OpKind,
     /// Time to live in caches, if the operation sets one.
-    pub ttl: Option<Span>,
+    pub ttl: Option<Duration>,
     /// Time after which the written value expires, if it does.
-    pub expires: Option<Span>,
+    pub expires: Option<Duration>,
 }
 
 /// What would answer a read.
@@ -114,7 +114,7 @@ impl Live<'_> {
             self.written.insert((namespace, operation.key));
         }
 
-        let at = self.now + Span::from_nanos(1);
+        let at = self.now + Duration::from_nanos(1);
         let next = self.next_arrival(at, &operation);
         self.run_while(|event| event <= (at, next.arrival.priority()));
         self.now = at;

@@ -63,7 +63,7 @@ impl<'a> Meter<'a> {
     /// Counts what only the final state of the replicas reveals.
     pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
         group.count_lost_writes(trial, &mut self.tally);
-        self.tally.lost_writes += self.tally.outranked.hits;
+        self.tally.lost_writes += self.tally.superseded.hits;
 
         if let Some(updates) = &group.commits.updates {
             self.tally.updates_kept = updates.count_kept_updates();
@@ -203,8 +203,8 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Counts the replicas' response to a measured read of a location. Failures and "not found" have
-    /// no bytes.
+    /// Counts the replicas' response to a measured read of a location. Failures and "not found"
+    /// have no bytes.
     pub(crate) fn count_origin_response(
         &mut self,
         location: LocationIx,

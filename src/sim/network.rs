@@ -1,7 +1,7 @@
 //! Decides whether a message arrives and how long it takes, from network delays and active faults.
 //! Senders are not notified of lost messages.
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Occurrence};
 use edgelag_model::network::Leg;
 
@@ -34,7 +34,7 @@ impl Context<'_> {
         leg: Leg,
         ends: Endpoints,
         rng_stream: RngStream,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let delay = self.trial.hop(leg, ends.from, ends.to, rng_stream);
         match self.active_faults() {
             None => Ok(delay),
@@ -50,9 +50,9 @@ impl Context<'_> {
         namespace: NamespaceIx,
         ends: Endpoints,
         rng_stream: RngStream,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         if let Some(faults) = self.active_faults() {
-            let sent = self.transmission(namespace, ends, Span::ZERO, rng_stream);
+            let sent = self.transmission(namespace, ends, Duration::ZERO, rng_stream);
             let leaves = self.now() + faults.retransmission_delay(&sent)?;
             if self.first_outage(namespace, ends.from, leaves).is_some() {
                 return Err(Dropped);
@@ -89,13 +89,13 @@ impl Context<'_> {
         faults: &Faults,
         namespace: NamespaceIx,
         ends: Endpoints,
-        delay: Option<Span>,
+        delay: Option<Duration>,
         rng_stream: RngStream,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let base = delay.unwrap_or_default();
         let sent = self.transmission(namespace, ends, base, rng_stream);
         match faults.extra_delay(sent)? {
-            Span::ZERO => Ok(delay),
+            Duration::ZERO => Ok(delay),
             extra => Ok(Some(base + extra)),
         }
     }
@@ -108,7 +108,7 @@ impl Context<'_> {
         leg: Leg,
         ends: Endpoints,
         rng_stream: RngStream,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let Some(mut delay) = self.trial.hop(leg, ends.from, ends.to, rng_stream) else {
             return Ok(None);
         };
@@ -125,7 +125,7 @@ impl Context<'_> {
         namespace: NamespaceIx,
         redirection: Redirection,
         rng_stream: RngStream,
-    ) -> Result<Span, Dropped> {
+    ) -> Result<Duration, Dropped> {
         let back = self.message_delay(
             namespace,
             Leg::Response,
@@ -147,7 +147,7 @@ impl Context<'_> {
         &self,
         namespace: NamespaceIx,
         ends: Endpoints,
-        delay: Span,
+        delay: Duration,
         rng_stream: RngStream,
     ) -> Transmission {
         Transmission {
@@ -177,7 +177,7 @@ impl Context<'_> {
         let Some(faults) = self.active_faults() else {
             return false;
         };
-        faults.added_delay(location) > Span::ZERO || self.is_closed(namespace, location)
+        faults.added_delay(location) > Duration::ZERO || self.is_closed(namespace, location)
     }
 
     /// The upper cache that a location asks; `None` if there is none, or if it is known to be down
@@ -227,7 +227,8 @@ impl Context<'_> {
             return;
         };
 
-        // A fault that ends just as another one begins must end first, in any order of their tables.
+        // A fault that ends just as another one begins must end first, in any order of their
+        // tables.
         let mut occurrences: Vec<_> = (0..).zip(faults.occurrences.clone()).collect();
         occurrences.sort_by_key(|(_, occurrence)| occurrence.from);
 

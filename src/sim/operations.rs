@@ -1,6 +1,6 @@
 //! What caches and replicas may know about the operations that they serve.
 
-use edgelag_base::{Span, Time, Version};
+use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::VersionName;
 use edgelag_model::case::TokenScope;
 use edgelag_model::replication::StrongRead;
@@ -70,7 +70,7 @@ impl<'w> Operations<'w> {
 
     /// The cache TTL that a read sets for the value it fetches. An update's TTL is for its put.
     #[inline]
-    pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Span> {
+    pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Duration> {
         let record = self.requests.of(read)?;
         if read.client.kind == OpKind::Read && record.rpc(read.rng_stream).sets_ttls {
             record.ttls.cache
@@ -96,7 +96,8 @@ impl<'w> Operations<'w> {
         self.requests.of(read)?.step?.named_version
     }
 
-    /// Where a read goes if it is the fallback of a step, or within `primary_after_write` of a write.
+    /// Where a read goes if it is the fallback of a step, or within `primary_after_write` of a
+    /// write.
     #[inline]
     pub(crate) fn strong_read(&self, read: &Operation, now: Time) -> Option<StrongRead> {
         let record = self.requests.of(read)?;

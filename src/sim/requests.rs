@@ -1,9 +1,10 @@
-//! Types that subsystems exchange: operations of clients, their responses, and requests to replicas.
+//! Types that subsystems exchange: operations of clients, their responses, and requests to
+//! replicas.
 
 use rand::RngExt;
 
 use edgelag_base::{
-    Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time, Version,
+    Duration, Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time, Version,
 };
 use edgelag_model::cache::{Snapshot, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
@@ -256,9 +257,9 @@ pub(crate) struct WriteThrough {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct RowTtls {
     /// For caches.
-    pub(crate) cache: Option<Span>,
+    pub(crate) cache: Option<Duration>,
     /// For the written value.
-    pub(crate) value: Option<Span>,
+    pub(crate) value: Option<Duration>,
 }
 
 /// The value that a client writes.
@@ -287,8 +288,8 @@ pub(crate) struct StartedWrite {
 }
 
 /// An observer's read. It takes the same path as a client's read, but leaves no mark: it changes no
-/// cache or replica, uses no server, link or quota, and is neither counted nor traced. Its events come
-/// after all others of their instant.
+/// cache or replica, uses no server, link or quota, and is neither counted nor traced. Its events
+/// come after all others of their instant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Probe {
     pub(crate) namespace: NamespaceIx,

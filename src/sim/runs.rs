@@ -1,6 +1,6 @@
 //! Runs one trial: for its measurements, its history, or a trace of one key.
 
-use edgelag_base::{Freeing, KeyId, NamespaceIx, Time};
+use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
 use edgelag_model::case::{Case, WeightMeans};
 use edgelag_model::price::CostItem;
 
@@ -30,11 +30,11 @@ pub fn run_trial(
     on_progress: &OnProgress,
 ) -> Result<Observations, TrialError> {
     let mut trial = Trial::new(case, trial, on_progress);
-    trial.freeing = Freeing::WhenLarge;
+    trial.garbage_collection = GarbageCollection::WhenLarge;
     run_prepared(trial, execution, threads, on_progress)
 }
 
-/// As [`run_trial`], with the freeing that the trial has.
+/// As [`run_trial`], with the garbage collection that the trial has.
 pub(crate) fn run_prepared(
     mut trial: Trial,
     execution: Execution,
@@ -69,9 +69,9 @@ fn run_traffic(
     }
 
     // An attempt that gives up has reported all progress.
-    trial.freeing = Freeing::Never;
+    trial.garbage_collection = GarbageCollection::Never;
     let repeated = run_general(trial, &|_| on_progress(0.0))?;
-    Ok(repeated.expect("without freeing, a world never gives up"))
+    Ok(repeated.expect("without garbage collection, a world never gives up"))
 }
 
 /// Returns `None` if a freed version was needed after all.
@@ -121,7 +121,7 @@ fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
     }
 }
 
-/// Spreads what a sample has counted in the stretch of each period over the whole period.
+/// Spreads what a sample has counted in the window of each period over the whole period.
 fn even_out_periods(trial: &Trial, observations: &mut Observations) {
     let Some(sample) = &trial.sample else {
         return;

@@ -91,14 +91,14 @@ impl fmt::Display for Excess {
                 purpose,
                 key,
             } => {
-                let remedy = match key {
+                let fix = match key {
                     Some(key) => format!("lengthen `namespace.{namespace}.{key}`"),
                     None => "shorten the faults".to_owned(),
                 };
                 write!(
                     f,
                     " at {} s of simulated time: timers fired more than {most} times, most often \
-                     to {purpose} in namespace `{namespace}`\n  = help: {remedy}, or raise the \
+                     to {purpose} in namespace `{namespace}`\n  = help: {fix}, or raise the \
                      limit: [limits] timers = …",
                     whole_seconds(*at)
                 )

@@ -268,7 +268,7 @@ mod tests {
             for (share, truth) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
                 let mut covered = 0;
                 for run in 0..RUNS {
-                    let mut rng = RngStream::of_trial(run, trials).rng();
+                    let mut rng = RngStream::for_trial(run, trials).rng();
                     let durations = (0..trials).map(|_| draw_duration(&mut rng));
                     let (low, high) = estimate_quantile(durations, share).interval.unwrap();
                     covered += u64::from(low <= truth && truth <= high);

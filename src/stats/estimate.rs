@@ -13,8 +13,9 @@ pub struct Estimate {
     pub interval: Option<(f64, f64)>,
     /// The number of trials on which the estimate rests.
     pub trials: u32,
-    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`. In a
-    /// weighted sample, it is the number that the sample stands for, and so no measure of evidence.
+    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`. In
+    /// a weighted sample, it is the number that the sample stands for, and so no measure of
+    /// evidence.
     pub n: u64,
 }
 
@@ -92,8 +93,8 @@ impl SampledEstimate {
         self
     }
 
-    /// For a share that is caused by random events, of which this effective number was expected. Its
-    /// interval is at least as wide as that number implies.
+    /// For a share that is caused by random events, of which this effective number was expected.
+    /// Its interval is at least as wide as that number implies.
     #[must_use]
     pub fn with_expected_events(mut self, events: f64) -> SampledEstimate {
         self.variation.expected_events = Some(events);
@@ -148,7 +149,8 @@ impl SampledEstimate {
 ///
 /// The interval is Student's, from the residuals y − r·n per trial (Law, Simulation Modeling and
 /// Analysis, 5th ed., §9.4: the ratio estimator). If each trial has the same n, this is the mean of
-/// the trials' ratios with the classical interval. Its upper end is higher if the trials are skewed.
+/// the trials' ratios with the classical interval. Its upper end is higher if the trials are
+/// skewed.
 pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
     wide_ratio(trials)
 }
@@ -259,7 +261,7 @@ mod tests {
 
         let (mut of_means, mut of_shares, mut of_opposites) = (0, 0, 0);
         for run in 0..RUNS {
-            let mut rng = RngStream::of_trial(1, run).rng();
+            let mut rng = RngStream::for_trial(1, run).rng();
             let events: Vec<u64> = (0..160)
                 .map(|_| bursts[rng.random_range(0..bursts.len())])
                 .collect();

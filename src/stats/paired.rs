@@ -212,7 +212,7 @@ mod tests {
     /// Both cases share most of their noise, but one has four times the trials of the other.
     #[test]
     fn the_interval_of_unequal_trials_covers_the_truth() {
-        let mut rng = RngStream::of_trial(1, 0).rng();
+        let mut rng = RngStream::for_trial(1, 0).rng();
         let mut covered = 0;
         for _ in 0..2_000 {
             let shared: Vec<f64> = (0..40).map(|_| rng.random()).collect();
@@ -236,7 +236,7 @@ mod tests {
     /// Two ratios of sums over 20 trials with varying n, y = n (truth + common + separate). The
     /// truths are 3 and 3.2, the standard deviations 1 (common) and 0.3 (separate).
     fn draw_variants(run: u64) -> (SampledEstimate, SampledEstimate) {
-        let mut rng = RngStream::of_trial(run, 0).rng();
+        let mut rng = RngStream::for_trial(run, 0).rng();
         let mut a = Vec::new();
         let mut b = Vec::new();
         for _ in 0..20 {

@@ -309,7 +309,7 @@ mod tests {
         for run in 0..RUNS {
             let mut histograms = Vec::new();
             for trial in 0..trials {
-                let mut rng = RngStream::of_trial(run, trial).rng();
+                let mut rng = RngStream::for_trial(run, trial).rng();
                 let count = rng.random_range(values.clone());
                 let millis = (0..count).map(|_| -(1.0 - rng.random::<f64>()).ln());
                 histograms.push(histogram_of(millis.map(|millis| (millis * 1e6) as u64)));

@@ -7,11 +7,13 @@ use rand::seq::SliceRandom;
 use snapbox::str;
 
 use edgelag_base::{RngStream, math};
-use edgelag_test_support::measured_law::{HUMPS, TAIL_MIN, TAIL_SHAPE, TAIL_WEIGHT, log, samples};
+use edgelag_test_support::measured_times::{
+    HUMPS, TAIL_MIN, TAIL_SHAPE, TAIL_WEIGHT, log, samples,
+};
 
 use crate::edgelag::Folder;
 
-/// The distribution function of the law, from the textbook formulas of its parts.
+/// The distribution function of the distribution, from the textbook formulas of its parts.
 fn share_below(millis: f64) -> f64 {
     let mut share = 0.0;
     for hump in HUMPS {
@@ -24,8 +26,8 @@ fn share_below(millis: f64) -> f64 {
     share
 }
 
-/// A quantile of the law in ms, by bisection.
-fn law_quantile(share: f64) -> f64 {
+/// A quantile of the distribution in ms, by bisection.
+fn distribution_quantile(share: f64) -> f64 {
     let mut low = 0.0;
     let mut high = 1e6;
     for _ in 0..100 {
@@ -39,14 +41,14 @@ fn law_quantile(share: f64) -> f64 {
     low
 }
 
-/// The quantiles of the law in the middle of `count` equal shares, in nanoseconds and in a random
-/// order. Unlike [`samples`], they have exactly the tail of the law.
+/// The quantiles of the distribution in the middle of `count` equal shares, in nanoseconds and in a
+/// random order. Unlike [`samples`], they have exactly the tail of the distribution.
 fn stratified_samples(count: u32) -> Vec<u64> {
     let mut samples: Vec<u64> = (0..count)
-        .map(|index| law_quantile((f64::from(index) + 0.5) / f64::from(count)))
+        .map(|index| distribution_quantile((f64::from(index) + 0.5) / f64::from(count)))
         .map(|millis| (millis * 1e6) as u64)
         .collect();
-    samples.shuffle(&mut RngStream::of_trial(5, 0).rng());
+    samples.shuffle(&mut RngStream::for_trial(5, 0).rng());
     samples
 }
 
@@ -92,12 +94,12 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
     }
 }
 
-/// A million simulated reads have the quantiles of the law up to p99, whether the store or the
-/// network needs the time. Beyond, 100,000 samples differ from the law by chance, so p99.9 is that
-/// of the samples.
+/// A million simulated reads have the quantiles of the distribution up to p99, whether the store or
+/// the network needs the time. Beyond, 100,000 samples differ from the distribution by chance, so
+/// p99.9 is that of the samples.
 #[test]
 #[ignore = "slow"]
-fn a_law_with_two_humps_survives_calibration_and_simulation() {
+fn a_distribution_with_two_humps_survives_calibration_and_simulation() {
     let mut samples = samples(100_000);
     let millis = samples
         .iter()
@@ -111,7 +113,7 @@ fn a_law_with_two_humps_survives_calibration_and_simulation() {
     samples.sort_unstable();
 
     let own = samples[99_900] as f64 / 1e6;
-    let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(law_quantile);
+    let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(distribution_quantile);
     for (stat, expected) in [
         ("p50", p50),
         ("p90", p90),
@@ -131,7 +133,7 @@ fn a_law_with_two_humps_survives_calibration_and_simulation() {
 /// Sorted latencies in seconds of one trial of a queue with two servers and 58 requests a second.
 /// Each request takes the server that is free first, and needs the time of any sample.
 fn latencies_at_two_servers(samples: &[u64], trial: u32) -> Vec<f64> {
-    let mut rng = RngStream::of_trial(6, trial).rng();
+    let mut rng = RngStream::for_trial(6, trial).rng();
     let mut now = 0.0;
     let mut free_at = [0.0f64; 2];
     let mut latencies = Vec::new();

@@ -433,8 +433,8 @@ fn files_are_compared_at_their_common_locations() {
     assert_eq!(places, ["*", "FRA", "SIN"]);
 }
 
-/// Every read takes exactly one round trip, so each difference is significant. Only one of more than
-/// 5 % is worth a line.
+/// Every read takes exactly one round trip, so each difference is significant. Only one of more
+/// than 5 % is worth a line.
 #[test]
 fn small_differences_are_left_to_the_table() {
     let text = indoc! {r#"
@@ -464,8 +464,8 @@ fn small_differences_are_left_to_the_table() {
     }
 }
 
-/// Law: a setting of a swept key, or of a table that contains it, gives the cases of the scenario
-/// without that axis.
+/// Property: a setting of a swept key, or of a table that contains it, gives the cases of the
+/// scenario without that axis.
 #[test]
 fn a_setting_replaces_the_axis_of_its_key() {
     let seeds = with("[sweep]\nseed = [3, 4]\n");

@@ -222,7 +222,7 @@ impl Edgelag {
 
     /// Runs the command until it ends.
     pub(crate) fn run(self) -> Ran {
-        Ran::of(self.start())
+        Ran::new(self.start())
     }
 }
 
@@ -234,7 +234,7 @@ pub(crate) struct Ran {
 
 impl Ran {
     /// Waits until a command ends.
-    pub(crate) fn of(child: Child) -> Ran {
+    pub(crate) fn new(child: Child) -> Ran {
         let id = child.id();
         let (running, end) = mpsc::channel::<()>();
         std::thread::spawn(move || {
@@ -332,8 +332,8 @@ impl Ran {
     }
 }
 
-/// `nohup` and background jobs ignore some signals, and child processes would inherit that. Handlers
-/// are not inherited, so each ignored signal gets one that has no effect.
+/// `nohup` and background jobs ignore some signals, and child processes would inherit that.
+/// Handlers are not inherited, so each ignored signal gets one that has no effect.
 fn keep_children_from_ignoring_signals() {
     for signal in [
         signals::SIGHUP,
@@ -376,7 +376,7 @@ pub(crate) fn interrupted(command: impl Fn() -> Edgelag, by: &str, message: &str
         let child = command().start();
         std::thread::sleep(wait);
         signal(child.id(), by);
-        let ran = Ran::of(child);
+        let ran = Ran::new(child);
         let was_early = matches!(ran.code(), 130 | 143) && !ran.stderr().contains(message);
         if !was_early || wait > Duration::from_mins(1) {
             assert!(ran.stderr().contains(message), "{}", ran.stderr());

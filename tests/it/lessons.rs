@@ -29,7 +29,7 @@ struct Operation {
 struct History(Vec<Operation>);
 
 impl History {
-    fn of(lesson: &Lesson) -> History {
+    fn new(lesson: &Lesson) -> History {
         let folder = Folder::empty().file("lesson.toml", lesson.scenario);
         let table = folder
             .edgelag("history export lesson.toml")
@@ -69,7 +69,7 @@ impl History {
 #[test]
 fn lesson_4_has_its_reload() {
     assert_eq!(moments(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
-    let history = History::of(lesson(4));
+    let history = History::new(lesson(4));
     let sale = history.find("write", "seats/1", 8_589.0);
     let first = history.find("read", "seats/1", 8_619.0);
     let second = history.find("read", "seats/1", 8_636.0);
@@ -85,7 +85,7 @@ fn lesson_4_has_its_reload() {
 #[test]
 fn lesson_9_has_its_lost_like() {
     assert_eq!(moments(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);
-    let history = History::of(lesson(9));
+    let history = History::new(lesson(9));
     let first = history.find("read", "likes/0", 1_652.0);
     let second = history.find("read", "likes/0", 1_795.0);
     let like = history.find("write", "likes/0", 2_095.0);

@@ -29,11 +29,11 @@ impl Server {
     fn start() -> Server {
         let folder = Folder::empty();
         let process = folder.edgelag("play --address 127.0.0.1:0").start();
-        Server::of(process, folder)
+        Server::new(process, folder)
     }
 
     /// Waits until the process has printed its address.
-    fn of(mut process: Child, folder: Folder) -> Server {
+    fn new(mut process: Child, folder: Folder) -> Server {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let line = lines.next().unwrap().unwrap();
         Server {
@@ -149,7 +149,7 @@ fn a_server_answers_after_its_program_is_replaced() {
     let mut play = Command::new(&program);
     play.args(["play", "--address", "127.0.0.1:0"]);
     let process = play.stdout(Stdio::piped()).spawn().unwrap();
-    let server = Server::of(process, Folder::empty());
+    let server = Server::new(process, Folder::empty());
 
     std::fs::remove_file(&program).unwrap();
     std::fs::write(&program, "another version").unwrap();

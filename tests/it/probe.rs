@@ -405,7 +405,7 @@ fn a_signal_ends_commands_that_hang_and_keeps_the_measurement() {
         until("a read that hangs", || folder.at("sleepers").exists());
 
         signal(probe.id(), name);
-        let message = Ran::of(probe).exits(code).stderr();
+        let message = Ran::new(probe).exits(code).stderr();
         assert!(!message.contains("failed"), "{message}");
         assert!(folder.text("probe.csv").contains(",ok,2\n"));
         assert_no_sleeper_is_left(&folder);
@@ -423,7 +423,7 @@ fn a_signal_ends_the_wait_for_the_first_value() {
         });
 
         signal(probe.id(), "-TERM");
-        Ran::of(probe).exits(143);
+        Ran::new(probe).exits(143);
         assert!(!folder.at("probe.csv").exists());
         assert_no_sleeper_is_left(&folder);
     }
@@ -443,7 +443,7 @@ fn a_machine_that_cannot_keep_the_schedule_is_reported() {
     std::thread::sleep(std::time::Duration::from_secs(2));
     signal(probe.id(), "-CONT");
 
-    let message = Ran::of(probe).exits(0).stderr();
+    let message = Ran::new(probe).exits(0).stderr();
     assert!(message.contains(LATE_READS), "{message}");
 }
 
@@ -489,7 +489,7 @@ fn commands_that_cannot_work_are_reported() {
 
     let mut messages = Transcript::default();
     for (folder, probe, options) in started {
-        Ran::of(probe)
+        Ran::new(probe)
             .exits(2)
             .add_stderr_to(&mut messages, options)
             .prints_nothing();

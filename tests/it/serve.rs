@@ -83,7 +83,7 @@ fn errors_of_the_store_have_status_500() {
         start = '10s'
         for = '10s'"};
     let text = format!("{SCENARIO}{fault}");
-    let server = Server::of(&text, MANUAL);
+    let server = Server::new(&text, MANUAL);
     server.put("CDG", "user123", "light");
 
     server.advance(11.0);

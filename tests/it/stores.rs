@@ -79,7 +79,7 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
 
         for (what, share) in [
             ("lost", found.write("lost_writes", "rate")),
-            ("outranked", found.write("superseded_writes", "rate")),
+            ("superseded", found.write("superseded_writes", "rate")),
             ("read-backs", found.missed_own_writes()),
             (
                 "own writes",
@@ -115,13 +115,13 @@ fn concurrent_writes_of_which_one_wins_are_no_loss() {
 }
 
 /// The writes of an exported history that began after one with a later time stamp had committed.
-fn outranked(writes: &[&Row]) -> Vec<Row> {
+fn superseded(writes: &[&Row]) -> Vec<Row> {
     let mut found = Vec::new();
     for &write in writes {
-        let is_outranked = writes
+        let is_superseded = writes
             .iter()
             .any(|other| other.end < Some(write.start) && other.version > write.version);
-        if is_outranked {
+        if is_superseded {
             found.push(write.clone());
         }
     }
@@ -154,7 +154,7 @@ fn discarded_writes_agree_with_the_exported_history() {
         for write in all.iter().filter(|row| row.ok && !row.reads()) {
             writes.entry(&write.key).or_default().push(write);
         }
-        let lost: usize = writes.values().map(|of_key| outranked(of_key).len()).sum();
+        let lost: usize = writes.values().map(|of_key| superseded(of_key).len()).sum();
         assert_eq!(observations.namespaces[0].lost_writes, lost as u64);
         discarded += lost;
 

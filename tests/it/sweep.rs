@@ -31,7 +31,7 @@ fn saved_bytes(folder: &Folder) -> u64 {
 /// bytes. Then it finishes.
 #[track_caller]
 pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag, bytes: u64) {
-    let mut rng = RngStream::of_trial(20, 0).rng();
+    let mut rng = RngStream::for_trial(20, 0).rng();
     let mut resumed = 0;
     for _ in 0..6 {
         let enough = saved_bytes(folder) + rng.random_range(0..bytes);
@@ -40,7 +40,7 @@ pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag,
             saved_bytes(folder) > enough || child.try_wait().unwrap().is_some()
         });
         child.kill().unwrap();
-        resumed += u32::from(Ran::of(child).stderr().starts_with("resuming: "));
+        resumed += u32::from(Ran::new(child).stderr().starts_with("resuming: "));
     }
 
     assert!(resumed > 0, "each time all was run anew");

@@ -1,4 +1,4 @@
-//! Predictions beside measurements, which follow laws with known quantiles.
+//! Predictions beside measurements, which follow distributions with known quantiles.
 
 use indoc::indoc;
 use snapbox::str;
@@ -39,7 +39,7 @@ mix = { read = 1 }
 "#;
 
 /// What users measure, in ms by round trip and share of requests.
-type Law = fn(f64, f64) -> f64;
+type Distribution = fn(f64, f64) -> f64;
 
 const SHARES: [(&str, f64); 6] = [
     ("p10", 0.1),
@@ -59,12 +59,12 @@ fn as_modelled(round_trip: f64, share: f64) -> f64 {
     round_trip + exponential(10.0, share)
 }
 
-/// A table with the percentiles of a law for both locations.
-fn table(law: Law, count: u32) -> String {
+/// A table with the percentiles of a distribution for both locations.
+fn table(distribution: Distribution, count: u32) -> String {
     let header = SHARES.map(|(name, _)| format!(",{name}_ms")).concat();
     let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(place, round_trip)| {
         let values = SHARES
-            .map(|(_, share)| format!(",{:.2}", law(round_trip, share)))
+            .map(|(_, share)| format!(",{:.2}", distribution(round_trip, share)))
             .concat();
         format!("{place},read,{count}{values}\n")
     });
@@ -159,15 +159,17 @@ struct Conclusion {
 }
 
 impl Conclusion {
-    /// Validates a table with this number of samples of a law.
+    /// Validates a table with this number of samples of a distribution.
     #[track_caller]
-    fn assert_follows_from(&self, count: u32, law: Law) {
+    fn assert_follows_from(&self, count: u32, distribution: Distribution) {
         let Conclusion {
             exit_code,
             verdict,
             reason,
         } = *self;
-        let output = validated(&table(law, count)).exits(exit_code).sentences();
+        let output = validated(&table(distribution, count))
+            .exits(exit_code)
+            .sentences();
         let first_line = output.lines().next().unwrap();
         assert!(first_line.contains(verdict), "no {verdict}\n{output}");
         assert!(output.contains(reason), "no {reason}\n{output}");

@@ -11,7 +11,7 @@ use crate::lab;
 pub fn assess_all(text: &str) -> Vec<Assessment> {
     let scenario = lab::load(text);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    Results::of(&outcomes).assessments
+    Results::new(&outcomes).assessments
 }
 
 /// The assessment of a scenario that has one case.

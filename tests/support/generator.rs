@@ -1,7 +1,7 @@
 //! The generator of random scenarios, built on proptest.
 //!
-//! A law starts from a preset of [`Scenarios`], narrows it to its preconditions, and asserts what
-//! must hold:
+//! A property starts from a preset of [`Scenarios`], narrows it to its preconditions, and asserts
+//! what must hold:
 //!
 //! ```ignore
 //! Scenarios::any_policy()
@@ -10,8 +10,8 @@
 //!     .check(150, |sample| assert_eq!(count_stale(&sample.trial().namespaces[0]).1, 0));
 //! ```
 //!
-//! If the law fails, the scenario shrinks and is printed as TOML. `runner` lists the environment
-//! variables for other seeds and more cases.
+//! If the property fails, the scenario shrinks and is printed as TOML. `runner` lists the
+//! environment variables for other seeds and more cases.
 
 mod cache;
 mod client;
@@ -37,7 +37,7 @@ use part::{Part, all, maybe, number, one_of, set};
 use policy::Policy;
 pub use sample::Sample;
 
-/// A group of settings that scenarios have only if the law allows it.
+/// A group of settings that scenarios have only if the property allows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
     /// Delays of writes whose mean is infinite.
@@ -91,7 +91,7 @@ pub enum Feature {
 
     /// Further populations of clients beside `users`.
     MoreClients,
-    /// Updates, whatever the law's mixes are.
+    /// Updates, whatever the property's mixes are.
     Updates,
     /// Reads of several keys.
     MultiKeyReads,
@@ -135,7 +135,7 @@ enum Clock {
     Coarse,
 }
 
-/// A change that a law makes to each scenario.
+/// A change that a property makes to each scenario.
 #[derive(Clone, Debug)]
 enum Edit {
     Remove(String),
@@ -413,15 +413,15 @@ impl Scenarios {
 }
 
 impl Scenarios {
-    /// Calls `law` with `cases` valid scenarios, and returns their number, which the environment
-    /// may have changed.
+    /// Calls `property` with `cases` valid scenarios, and returns their number, which the
+    /// environment may have changed.
     ///
     /// # Panics
     ///
-    /// With a shrunk scenario if `law` panics, and if too many scenarios are invalid.
+    /// With a shrunk scenario if `property` panics, and if too many scenarios are invalid.
     #[track_caller]
-    pub fn check(&self, cases: usize, mut law: impl FnMut(&Sample)) -> usize {
-        runner::check(&self.strategy(), cases, &mut law)
+    pub fn check(&self, cases: usize, mut property: impl FnMut(&Sample)) -> usize {
+        runner::check(&self.strategy(), cases, &mut property)
     }
 
     fn strategy(&self) -> impl Strategy<Value = Sample> + use<> {
@@ -474,8 +474,8 @@ fn duration(context: &Context) -> Part {
 
 /// Shrinking drops the settings that a failure does not need, and makes the others simple.
 #[test]
-fn a_false_law_fails_with_a_small_scenario() {
-    let false_law = || {
+fn a_false_property_fails_with_a_small_scenario() {
+    let false_property = || {
         Scenarios::any_policy()
             .allow(&[Feature::Caches, Feature::Outages, Feature::Faults])
             .with_impatient_clients()
@@ -484,7 +484,7 @@ fn a_false_law_fails_with_a_small_scenario() {
                 assert!(!(has_stale_read && sample.has("namespace.kv.cache")));
             });
     };
-    let panic = std::panic::catch_unwind(false_law).expect_err("caches serve stale values");
+    let panic = std::panic::catch_unwind(false_property).expect_err("caches serve stale values");
     let message: &String = panic.downcast_ref().expect("the message is formatted");
     println!("{message}");
 

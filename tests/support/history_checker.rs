@@ -116,7 +116,7 @@ fn before(ops: &[Op], first: usize, second: usize) -> bool {
 
 /// The guarantees that each operation violated.
 pub fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
-    let sessions = Sessions::of(ops);
+    let sessions = Sessions::new(ops);
     (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
 }
 
@@ -128,7 +128,7 @@ struct Sessions<'h> {
 }
 
 impl<'h> Sessions<'h> {
-    fn of(ops: &'h [Op]) -> Sessions<'h> {
+    fn new(ops: &'h [Op]) -> Sessions<'h> {
         let mut by_client: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         let mut writes = BTreeMap::new();
         for (place, op) in ops.iter().enumerate() {

@@ -173,7 +173,7 @@ impl FindByName for Summary {
     fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate> {
         let scope = match namespace {
             "*" => Scope::ALL,
-            name => Scope::of_namespace(name),
+            name => Scope::for_namespace(name),
         };
         let row = self.get("", &scope, measure(op, metric, stat))?;
         Some(row.estimate)
@@ -189,16 +189,16 @@ pub fn run(text: &str) -> Finding {
 pub fn run_by(execution: Execution, text: &str) -> Finding {
     let scenario = load(text);
     let outcomes = experiment::run(&scenario.cases, 2, execution, &|_| true);
-    Finding::of(outcomes.expect("it applies").remove(0))
+    Finding::new(outcomes.expect("it applies").remove(0))
 }
 
 /// Runs all cases of a scenario.
 pub fn run_all(scenario: &Scenario) -> Vec<Finding> {
-    outcomes(scenario).into_iter().map(Finding::of).collect()
+    outcomes(scenario).into_iter().map(Finding::new).collect()
 }
 
 impl Finding {
-    fn of(outcome: CaseTrials) -> Finding {
+    fn new(outcome: CaseTrials) -> Finding {
         Finding {
             label: outcome.case.label.clone(),
             curves: experiment::curves(&outcome).remove(0),

@@ -18,7 +18,7 @@ pub mod generator;
 pub mod history_checker;
 pub mod incidents;
 pub mod lab;
-pub mod measured_law;
+pub mod measured_times;
 pub mod measurement_files;
 pub mod phrases;
 pub mod pictures;

@@ -108,7 +108,7 @@ fn measure(
     let scenario = load(preset, &settings)?;
     let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
         .map_err(CliError::from_run)?;
-    let checks = Results::of(&outcomes).assessments.remove(0).checks;
+    let checks = Results::new(&outcomes).assessments.remove(0).checks;
 
     let mut results = Vec::new();
     for goal in &goals {

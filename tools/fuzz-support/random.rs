@@ -7,7 +7,7 @@ use rand::RngExt;
 use edgelag_base::{Rng, RngStream};
 
 pub fn seeded_rng(seed: u64) -> Rng {
-    RngStream::of_trial(seed, 0).named("fuzz").rng()
+    RngStream::for_trial(seed, 0).named("fuzz").rng()
 }
 
 /// Calls `test` with `cases` generators. They are the same on every run, unless `PROPTEST_RNG_SEED`

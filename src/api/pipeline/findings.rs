@@ -45,7 +45,7 @@ impl Pipeline<'_> {
         let results_of_case = |trials: &Vec<TrialId>| {
             let case_trials = self.collect_case(trials, |trial| store.take(trial))?;
 
-            let mut results = Results::of_case(&case_trials, &failure_metrics);
+            let mut results = Results::from_case(&case_trials, &failure_metrics);
             if detail == Detail::EachTrial {
                 results.summary.add_trials(&case_trials, &failure_metrics);
             }

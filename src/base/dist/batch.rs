@@ -2,19 +2,19 @@
 
 use rand::RngExt;
 
-use crate::{RngStream, Span, Time};
+use crate::{Duration, RngStream, Time};
 
 /// The time from `now` until the next batch leaves, if one leaves in each `period`; zero if the
 /// period is zero, or a batch leaves at this instant. `phase_stream` determines when in each period
 /// that is, so it must be the same for all messages.
-pub fn wait_for_batch(period: Span, now: Time, phase_stream: RngStream) -> Span {
+pub fn wait_for_batch(period: Duration, now: Time, phase_stream: RngStream) -> Duration {
     let period = period.as_nanos();
     if period == 0 {
-        return Span::ZERO;
+        return Duration::ZERO;
     }
 
     // Both are offsets within a period.
     let batch_offset = phase_stream.rng().random_range(0..period);
     let own_offset = now.ordinal() % period;
-    Span::from_nanos((batch_offset + period - own_offset) % period)
+    Duration::from_nanos((batch_offset + period - own_offset) % period)
 }

@@ -14,7 +14,7 @@
 use rand::RngExt;
 
 use super::Dist;
-use crate::{RngStream, Span, Time};
+use crate::{Duration, RngStream, Time};
 
 /// The number of draws that stand for a distribution. Each trial draws its own, so their error is
 /// random, and part of the intervals.
@@ -53,11 +53,11 @@ struct Band {
 
 impl LagCycles {
     /// Prepares a distribution, with draws from `stream`.
-    pub fn new(lags: &Dist<Span>, stream: RngStream) -> LagCycles {
+    pub fn new(lags: &Dist<Duration>, stream: RngStream) -> LagCycles {
         let mut draws = vec![0.0; DRAWS];
         lags.sample_each(&mut stream.rng(), &mut draws);
         for draw in &mut draws {
-            *draw = draw.min(Span::MAX.as_nanos() as f64);
+            *draw = draw.min(Duration::MAX.as_nanos() as f64);
         }
         draws.sort_unstable_by(|a, b| b.total_cmp(a));
 
@@ -94,17 +94,17 @@ impl LagCycles {
 
     /// For how long a high lag lasts: the mean time above a level, at the level where that is
     /// longest. Writes within this time are not independent tests of the tail.
-    pub fn episode(lags: &Dist<Span>) -> Span {
+    pub fn episode(lags: &Dist<Duration>) -> Duration {
         /// Each trial has other bands, so this many are averaged.
         const SAMPLES: u32 = 8;
 
         if lags.as_constant().is_some() {
-            return Span::ZERO;
+            return Duration::ZERO;
         }
         let longest = |sample| {
-            LagCycles::new(lags, RngStream::of_trial(0, sample)).longest_time_above_a_band()
+            LagCycles::new(lags, RngStream::for_trial(0, sample)).longest_time_above_a_band()
         };
-        Span::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
+        Duration::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
     }
 
     /// In nanoseconds.
@@ -140,11 +140,11 @@ impl LagCycles {
     }
 
     /// The lag at a time of the cycle through all bands.
-    fn lag_at(&self, clock: f64) -> Span {
+    fn lag_at(&self, clock: f64) -> Duration {
         let passed = self.bands.partition_point(|band| band.left <= clock);
         let band = &self.bands[passed.min(self.bands.len() - 1)];
         let progress = (clock - band.entered) / (band.left - band.entered);
-        Span::from_nanos_f64(band.high - band.width() * progress.clamp(0.0, 1.0))
+        Duration::from_nanos_f64(band.high - band.width() * progress.clamp(0.0, 1.0))
     }
 }
 
@@ -209,7 +209,7 @@ impl Lag {
 
     /// The lag of a write at `now`. All calls must pass the same `cycles`, and times that do not
     /// decrease. Then `now` plus the result does not decrease either, apart from rounding.
-    pub fn at(&mut self, now: Time, cycles: &LagCycles) -> Span {
+    pub fn at(&mut self, now: Time, cycles: &LagCycles) -> Duration {
         let elapsed = now.since(self.asked).as_nanos() as f64;
         if self.asked == Time::MIN || elapsed > cycles.bands[0].high {
             // No earlier write can still be on its way. This keeps rare writes cheap.
@@ -252,11 +252,11 @@ mod tests {
     use super::*;
     use crate::dist::{DistSpec, Percentiles, Quantile, WeightedSpec};
 
-    fn millis(millis: f64) -> Span {
-        Span::from_millis_f64(millis)
+    fn millis(millis: f64) -> Duration {
+        Duration::from_millis_f64(millis)
     }
 
-    fn measured() -> Dist<Span> {
+    fn measured() -> Dist<Duration> {
         let given = vec![
             Quantile::new(0.5, 0.8e9),
             Quantile::new(0.95, 3.4e9),
@@ -265,7 +265,7 @@ mod tests {
         Dist::through(Percentiles::new(given, None).unwrap())
     }
 
-    fn uniform(min: f64, max: f64) -> Dist<Span> {
+    fn uniform(min: f64, max: f64) -> Dist<Duration> {
         let spec = DistSpec::Uniform {
             min: millis(min),
             max: millis(max),
@@ -274,7 +274,7 @@ mod tests {
     }
 
     /// Mostly 10 ms, and in a tenth of the time 1 to 2 s.
-    fn with_gap() -> Dist<Span> {
+    fn with_gap() -> Dist<Duration> {
         let usual = WeightedSpec {
             weight: 9.0,
             of: Dist::constant(millis(10.0)),
@@ -287,17 +287,17 @@ mod tests {
     }
 
     /// The lags of regular writes in 200 trials, after checking that none overtakes another.
-    fn lags(dist: &Dist<Span>, every: Span, writes: u64) -> Vec<Span> {
+    fn lags(dist: &Dist<Duration>, every: Duration, writes: u64) -> Vec<Duration> {
         let mut lags = Vec::new();
         for trial in 0..200 {
-            let stream = RngStream::of_trial(1, trial);
+            let stream = RngStream::for_trial(1, trial);
             let cycles = LagCycles::new(dist, stream.named("cycles"));
             let mut lag = Lag::new(stream);
             let mut last_arrival = Time::MIN;
             for write in 0..writes {
-                let now = Time::ZERO + Span::from_nanos(write * every.as_nanos());
+                let now = Time::ZERO + Duration::from_nanos(write * every.as_nanos());
                 let delay = lag.at(now, &cycles);
-                assert!(now + delay + Span::from_nanos(2) >= last_arrival);
+                assert!(now + delay + Duration::from_nanos(2) >= last_arrival);
                 last_arrival = now + delay;
                 lags.push(delay);
             }
@@ -305,7 +305,7 @@ mod tests {
         lags
     }
 
-    fn share_above(lags: &[Span], limit: f64) -> f64 {
+    fn share_above(lags: &[Duration], limit: f64) -> f64 {
         let above = lags.iter().filter(|&&lag| lag > millis(limit));
         above.count() as f64 / lags.len() as f64
     }
@@ -351,17 +351,20 @@ mod tests {
             "{narrow:?}"
         );
         assert!(LagCycles::episode(&with_gap()) > millis(10_000.0));
-        assert_eq!(LagCycles::episode(&Dist::constant(millis(5.0))), Span::ZERO);
+        assert_eq!(
+            LagCycles::episode(&Dist::constant(millis(5.0))),
+            Duration::ZERO
+        );
     }
 
     #[test]
     fn absurd_distributions_end() {
         let spec = DistSpec::Lognormal {
-            median: Span::from_nanos(1),
+            median: Duration::from_nanos(1),
             sigma: 10.0,
         };
-        let cycles = LagCycles::new(&Dist::new(spec).unwrap(), RngStream::of_trial(0, 0));
-        let mut lag = Lag::new(RngStream::of_trial(0, 1));
+        let cycles = LagCycles::new(&Dist::new(spec).unwrap(), RngStream::for_trial(0, 0));
+        let mut lag = Lag::new(RngStream::for_trial(0, 1));
         for second in 0..100 {
             lag.at(Time::ZERO + millis(f64::from(second) * 1e3), &cycles);
         }

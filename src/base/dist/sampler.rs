@@ -66,30 +66,30 @@ impl<Q: Quantity> Dist<Q> {
                 return Ok(*rest);
             }
         };
-        Ok(Dist::of_family(family, mean))
+        Ok(Dist::from_family(family, mean))
     }
 
     /// The distribution through the given percentiles, in the base unit.
     pub fn through(percentiles: Percentiles) -> Dist<Q> {
         let mean = percentiles.mean();
-        Dist::of_family(Family::Percentiles(percentiles), mean)
+        Dist::from_family(Family::Percentiles(percentiles), mean)
     }
 
     /// The distribution that always returns `value`.
     pub fn constant(value: Q) -> Dist<Q> {
-        Dist::of_family(Family::Constant(value.to_base()), value.to_base())
+        Dist::from_family(Family::Constant(value.to_base()), value.to_base())
     }
 
     /// Half of each value, such as the time that one of two equal messages takes.
     #[must_use]
     pub fn halved(&self) -> Dist<Q> {
-        Dist::of_family(
+        Dist::from_family(
             Family::Half(Box::new(self.sampler.clone())),
             self.mean / 2.0,
         )
     }
 
-    fn of_family(family: Family, mean: f64) -> Dist<Q> {
+    fn from_family(family: Family, mean: f64) -> Dist<Q> {
         Dist {
             sampler: Sampler { shift: 0.0, family },
             mean,
@@ -186,7 +186,7 @@ impl<Q: Quantity> Dist<Q> {
     /// and changes no draw of a trial.
     fn fixed_draws(&self, draws: usize) -> Vec<f64> {
         let mut sample = vec![0.0; draws];
-        self.sample_each(&mut RngStream::of_trial(0, 0).rng(), &mut sample);
+        self.sample_each(&mut RngStream::for_trial(0, 0).rng(), &mut sample);
         sample
     }
 
@@ -195,8 +195,8 @@ impl<Q: Quantity> Dist<Q> {
         Q::from_base(self.sampler.ends().least)
     }
 
-    /// No value is greater than this one. If the tail has no end, it is the greatest that the quantity
-    /// has.
+    /// No value is greater than this one. If the tail has no end, it is the greatest that the
+    /// quantity has.
     pub fn most(&self) -> Q {
         Q::from_base(self.sampler.ends().most)
     }
@@ -527,10 +527,10 @@ fn check_positive(name: &str, value: f64) -> Result<(), Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Span;
+    use crate::Duration;
 
-    fn millis(ms: f64) -> Span {
-        Span::from_millis_f64(ms)
+    fn millis(ms: f64) -> Duration {
+        Duration::from_millis_f64(ms)
     }
 
     #[test]
@@ -569,8 +569,8 @@ mod tests {
     #[test]
     fn parameters_at_their_limits_can_be_sampled() {
         let mut specs = Vec::new();
-        for size in [Span::ZERO, Span::from_nanos(1), Span::MAX] {
-            for min in [Span::ZERO, size] {
+        for size in [Duration::ZERO, Duration::from_nanos(1), Duration::MAX] {
+            for min in [Duration::ZERO, size] {
                 specs.push(DistSpec::Uniform { min, max: size });
                 specs.push(DistSpec::Normal {
                     mean: min,

@@ -7,7 +7,7 @@
 //! this mean equals a standard exponential number.
 
 use super::sampler::{Dist, standard_exponential};
-use crate::{RngStream, Span};
+use crate::{Duration, RngStream};
 
 /// The number of draws that stand for a distribution. Each trial draws its own, so their error is
 /// random, and part of the intervals.
@@ -31,11 +31,11 @@ struct Knot {
 
 impl Stragglers {
     /// Prepares a distribution, with draws from `stream`.
-    pub fn new(delays: &Dist<Span>, stream: RngStream) -> Stragglers {
+    pub fn new(delays: &Dist<Duration>, stream: RngStream) -> Stragglers {
         let mut draws = vec![0.0; DRAWS];
         delays.sample_each(&mut stream.rng(), &mut draws);
         for draw in &mut draws {
-            *draw = draw.min(Span::MAX.as_nanos() as f64);
+            *draw = draw.min(Duration::MAX.as_nanos() as f64);
         }
         draws.sort_unstable_by(|a, b| b.total_cmp(a));
 
@@ -59,7 +59,12 @@ impl Stragglers {
 
     /// Draws when the last message arrives, if `expected` messages leave at random times within
     /// `window`. The result counts from the start of the window; `None` if no message leaves.
-    pub fn last_arrival(&self, expected: f64, window: Span, stream: RngStream) -> Option<Span> {
+    pub fn last_arrival(
+        &self,
+        expected: f64,
+        window: Duration,
+        stream: RngStream,
+    ) -> Option<Duration> {
         let width = window.as_nanos().max(1) as f64;
         let wanted = standard_exponential(&mut stream.rng()) / expected;
         if wanted.is_nan() || wanted >= 1.0 {
@@ -79,7 +84,7 @@ impl Stragglers {
 
         let progress = (early_share - wanted) / (early_share - share_after(late));
         let after_end = early_delay + progress.clamp(0.0, 1.0) * (late.delay - early_delay);
-        Some(Span::from_nanos_f64(width + after_end))
+        Some(Duration::from_nanos_f64(width + after_end))
     }
 
     /// G at a delay that is not below the first knot.

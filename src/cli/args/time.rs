@@ -1,14 +1,14 @@
 //! Times on the command line. They are written as in scenarios: `50ms`, `1min`.
 
-use std::time::Duration;
+use std::time::Duration as StdDuration;
 
 use thiserror::Error;
 
-use edgelag_base::{Problem, Span};
+use edgelag_base::{Duration, Problem};
 use edgelag_scenario::text::parse_quantity;
 
 /// Commands of the user cannot be timed more precisely.
-const MIN_INTERVAL: Duration = Duration::from_millis(1);
+const MIN_INTERVAL: StdDuration = StdDuration::from_millis(1);
 
 /// Why a text is not the time that an option needs.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -17,14 +17,14 @@ pub enum TimeError {
     #[error("{}", .0.on_one_line())]
     Malformed(Problem),
     #[error("it must be at least {minimum:?}")]
-    TooShort { minimum: Duration },
+    TooShort { minimum: StdDuration },
 }
 
 /// Parses a time of the command line.
 ///
 /// # Errors
 /// The text is no duration.
-pub fn time(text: &str) -> Result<Span, TimeError> {
+pub fn time(text: &str) -> Result<Duration, TimeError> {
     parse_quantity(text).map_err(TimeError::Malformed)
 }
 
@@ -32,8 +32,8 @@ pub fn time(text: &str) -> Result<Span, TimeError> {
 ///
 /// # Errors
 /// The text is not a duration, or the duration is out of range.
-pub fn interval(text: &str) -> Result<Duration, TimeError> {
-    let interval = Duration::from_nanos(time(text)?.as_nanos());
+pub fn interval(text: &str) -> Result<StdDuration, TimeError> {
+    let interval = StdDuration::from_nanos(time(text)?.as_nanos());
     if interval < MIN_INTERVAL {
         return Err(TimeError::TooShort {
             minimum: MIN_INTERVAL,

@@ -49,7 +49,7 @@ impl Directory {
         Ok(Directory {
             path: path.to_owned(),
             handle: Arc::new(handle),
-            disk: FaultInjector::of_this_thread(),
+            disk: FaultInjector::for_this_thread(),
         })
     }
 

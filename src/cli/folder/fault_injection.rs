@@ -28,7 +28,7 @@ pub(super) struct FaultInjector;
     reason = "the signatures are those of the injector of tests"
 )]
 impl FaultInjector {
-    pub(super) fn of_this_thread() -> FaultInjector {
+    pub(super) fn for_this_thread() -> FaultInjector {
         FaultInjector
     }
 

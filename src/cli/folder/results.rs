@@ -145,7 +145,7 @@ impl ResultsFolder {
 
         let mut names: Vec<&str> = lock_text.lines().collect();
         if let Some(manifest) = &manifest {
-            self.checksums = Checksums::of_manifest(manifest);
+            self.checksums = Checksums::from_manifest(manifest);
             names.push(MANIFEST);
             names.extend(self.checksums.names());
         }

@@ -34,7 +34,7 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     }
 
     let mut rows = vec![PlaceRow::heading()];
-    rows.extend(found.into_iter().map(PlaceRow::of));
+    rows.extend(found.into_iter().map(PlaceRow::new));
     let cities = territory.map(format_cities).unwrap_or_default();
     print(&(format_table(&rows) + &cities + NOTES))
 }
@@ -101,7 +101,7 @@ impl PlaceRow {
         }
     }
 
-    fn of(location: &BuiltInLocation) -> PlaceRow {
+    fn new(location: &BuiltInLocation) -> PlaceRow {
         let area = topology::metropolitan_area(location.name);
         PlaceRow {
             code: location.name,

@@ -39,7 +39,7 @@ pub use journal::JournalHeader;
 
 /// Runs the trials that are not yet saved, and writes the results.
 pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
-    let mut request = Request::of(&args.cases)?;
+    let mut request = Request::new(&args.cases)?;
     let mut loaded = request.load()?;
 
     if args.shard.is_some() && loaded.scenario.search.is_some() {
@@ -98,8 +98,8 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     outcome.or_else(|stop| end_early(stop, &runner))
 }
 
-/// If the scenario searches for a placement, makes the best ones its cases. Nothing of the search is
-/// saved: it always gives the same cases, so each shard and each resumed run repeats it.
+/// If the scenario searches for a placement, makes the best ones its cases. Nothing of the search
+/// is saved: it always gives the same cases, so each shard and each resumed run repeats it.
 fn place_replicas(
     request: &mut Request,
     loaded: &mut Loaded,
@@ -154,7 +154,7 @@ fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalH
     let texts = request
         .sources
         .iter()
-        .map(|source| StoredText::of(source, read_on));
+        .map(|source| StoredText::new(source, read_on));
 
     let mut header = JournalHeader {
         version: env!("CARGO_PKG_VERSION").to_owned(),

@@ -68,7 +68,7 @@ impl Task {
         let line = str::from_utf8(&input[..line_end]).ok()?;
         let header = postcard::from_bytes(&input[line_end + 1..]).ok();
         let header = header.filter(JournalHeader::is_valid)?;
-        let index = TrialIndex::of(&header);
+        let index = TrialIndex::new(&header);
 
         let mut trials = Vec::new();
         for word in line.split_whitespace() {

@@ -45,7 +45,7 @@ impl InputFile {
 
     /// What `run.json` stores of the file.
     pub(super) fn for_manifest(&self) -> Result<ScenarioInput, CliError> {
-        let content = InputContent::of(&self.path.display().to_string(), &self.content)
+        let content = InputContent::new(&self.path.display().to_string(), &self.content)
             .map_err(|error| self.read_error(&error))?;
         Ok(ScenarioInput {
             variant: self.variant.clone(),

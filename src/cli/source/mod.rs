@@ -113,7 +113,7 @@ pub(crate) struct Request {
 
 impl Request {
     /// Reads the texts of the scenarios.
-    pub(crate) fn of(args: &CasesArgs) -> Result<Request, CliError> {
+    pub(crate) fn new(args: &CasesArgs) -> Result<Request, CliError> {
         let paths = &args.scenarios;
         let mut edits = args.edits();
         if paths.len() > 1 && !edits.on.is_empty() {

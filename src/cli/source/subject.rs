@@ -103,7 +103,7 @@ impl StoredScenario {
                 .as_ref()
                 .is_none_or(|name| *name == variant.name)
         });
-        Source::of_results(&variant.name, &variant.resolved, folder, inputs)
+        Source::for_results(&variant.name, &variant.resolved, folder, inputs)
     }
 }
 
@@ -116,7 +116,7 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<Subject, CliError> 
 
     let mut sources = Vec::new();
     let loaded = if let Some(resolved) = &stored.resolved {
-        sources.push(Source::of_results(&name, resolved, folder, stored.inputs));
+        sources.push(Source::for_results(&name, resolved, folder, stored.inputs));
         sources[0].load(edits)?
     } else {
         let variants = stored.variants.iter().flatten();

@@ -72,7 +72,7 @@ impl Source {
     }
 
     /// A text from a results folder, with the files that are stored there.
-    pub(crate) fn of_results(
+    pub(crate) fn for_results(
         name: &str,
         text: &str,
         folder: &Path,

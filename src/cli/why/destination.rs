@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_experiment::Results;
 use edgelag_explain::Why;
 use edgelag_report::{Bundle, Chart, PAGE, ResultFile, is_explanation, manifest_json};
@@ -233,7 +233,7 @@ fn command(subject: &Subject, args: &WhyArgs) -> String {
 fn in_seconds(text: &str) -> String {
     const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-    let Ok(nanos) = time(text).map(Span::as_nanos) else {
+    let Ok(nanos) = time(text).map(Duration::as_nanos) else {
         return text.to_owned();
     };
     let digits = format!(

@@ -1,6 +1,6 @@
 //! Stale reads by cause.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::MetricName;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::LocationTally;
@@ -68,7 +68,7 @@ pub(super) fn stalest_read(tallies: &[&LocationTally]) -> Option<StalestRead> {
         .iter()
         .flat_map(|it| it.max_overdue_by_cause.into_iter().zip(Cause::ALL));
     let (nanos, cause) = of_trials.max().filter(|&(nanos, _)| nanos > 0)?;
-    let seconds = Span::from_nanos(nanos).as_secs_f64();
+    let seconds = Duration::from_nanos(nanos).as_secs_f64();
     Some(StalestRead { seconds, cause })
 }
 

@@ -55,7 +55,7 @@ pub struct Curves {
 impl Curves {
     /// The scope of the rows of the summary that belong to these curves.
     pub fn scope(&self) -> Scope {
-        let scope = Scope::of_namespace(&self.namespace);
+        let scope = Scope::for_namespace(&self.namespace);
         match &self.location {
             Some(location) => scope.at(location),
             None => scope,
@@ -188,7 +188,7 @@ impl<'a> CurveSource<'a> {
             outcome,
             index,
             tallies: outcome.namespace_tallies(index),
-            sample: EffectiveSample::of(outcome, index),
+            sample: EffectiveSample::new(outcome, index),
             propagation: Propagation::new(outcome, index),
         }
     }

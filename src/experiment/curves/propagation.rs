@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::MetricName;
 use edgelag_sim::counters::LogHistogram;
-use edgelag_stats::{Histogram, Redistribution, Resolution};
+use edgelag_stats::{Histogram, KaplanMeier, Resolution};
 
 use super::CurvePoint;
 use super::grid::grid;
@@ -16,7 +16,7 @@ use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 pub(super) struct Propagation {
     trials: usize,
     /// `None` for locations without counts.
-    by_location: Vec<Option<Redistribution>>,
+    by_location: Vec<Option<KaplanMeier>>,
 }
 
 impl Propagation {
@@ -40,7 +40,7 @@ impl Propagation {
 
     /// The share of the pairs of a write and a location, by the time since the commit.
     pub(super) fn of_pairs(&self, sample: &EffectiveSample) -> Vec<CurvePoint> {
-        let locations: Vec<&Redistribution> = self.by_location.iter().flatten().collect();
+        let locations: Vec<&KaplanMeier> = self.by_location.iter().flatten().collect();
 
         let mut lengths = Histogram::new(Resolution::Fine);
         for nanos in locations.iter().flat_map(|location| location.lengths()) {
@@ -62,7 +62,7 @@ impl Propagation {
 
         let mut lengths = LogHistogram::default();
         for nanos in distribution.lengths() {
-            lengths.record_times(Span::from_nanos(nanos), 1);
+            lengths.record_times(Duration::from_nanos(nanos), 1);
         }
 
         // The curve changes between a step with values and the one before it.
@@ -78,7 +78,7 @@ impl Propagation {
     /// The shares over all `locations` at ascending `times` in nanoseconds.
     fn curve(
         &self,
-        locations: &[&Redistribution],
+        locations: &[&KaplanMeier],
         times: &[u64],
         sample: &EffectiveSample,
     ) -> Vec<CurvePoint> {

@@ -154,7 +154,7 @@ impl<'a> CaseResults<'a> {
             });
             values.extend(longest.map(|recovery| {
                 let sampled = SampledEstimate::without_variation(recovery.estimate);
-                FigureValue::new(sampled, &Scope::of_namespace(&faults.namespace))
+                FigureValue::new(sampled, &Scope::for_namespace(&faults.namespace))
             }));
         }
         FigureValue::worst(values, |seconds| seconds)

@@ -45,7 +45,7 @@ edgelag_base::named! {
 }
 
 impl DifferenceVerdict {
-    fn of(difference: &Difference) -> DifferenceVerdict {
+    fn new(difference: &Difference) -> DifferenceVerdict {
         match difference.interval {
             Some((0.0, 0.0)) => DifferenceVerdict::Identical,
             Some((_, high)) if high < 0.0 => DifferenceVerdict::Lower,
@@ -101,7 +101,7 @@ pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
             let verdict = if is_identical {
                 DifferenceVerdict::Identical
             } else {
-                DifferenceVerdict::of(&difference)
+                DifferenceVerdict::new(&difference)
             };
             rows.push(Compared {
                 a: a.clone(),

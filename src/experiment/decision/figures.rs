@@ -32,8 +32,8 @@ pub struct FigureValue {
     pub is_at_least: bool,
     /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
     pub is_guaranteed: bool,
-    /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over all
-    /// namespaces.
+    /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over
+    /// all namespaces.
     pub namespace: Option<String>,
     /// For a figure of flows, the client that has this value.
     pub flow: Option<String>,
@@ -123,7 +123,7 @@ impl FigureValue {
     /// Its namespace as files write it, which is `client.NAME` for flows; `None` for all together.
     pub fn namespace_in_files(&self) -> Option<String> {
         match &self.flow {
-            Some(client) => Some(Scope::of_flow(client).namespace_or_star().to_owned()),
+            Some(client) => Some(Scope::for_flow(client).namespace_or_star().to_owned()),
             None => self.namespace.clone(),
         }
     }
@@ -131,8 +131,8 @@ impl FigureValue {
     /// The namespace or flow, the location and the phase that it covers.
     pub fn scope(&self) -> Scope {
         let subject = match (&self.flow, &self.namespace) {
-            (Some(client), _) => Scope::of_flow(client),
-            (None, Some(name)) => Scope::of_namespace(name),
+            (Some(client), _) => Scope::for_flow(client),
+            (None, Some(name)) => Scope::for_namespace(name),
             (None, None) => Scope::ALL,
         };
         narrowed(subject, self.location.as_deref(), self.phase.as_ref())
@@ -226,7 +226,7 @@ struct CaseIncidents {
 }
 
 impl CaseIncidents {
-    fn of(case: &Case) -> CaseIncidents {
+    fn new(case: &Case) -> CaseIncidents {
         CaseIncidents {
             all: case.incidents(),
             phases: incident_phases(case),
@@ -375,9 +375,9 @@ impl<'a> Figures<'a> {
         let phase = match &selection.period {
             Period::Usual => return self.usual_phases(selection),
             Period::WholeRun => None,
-            Period::Before => Some(Phase::of_all(Stage::Before)),
-            Period::During => Some(Phase::of_all(Stage::During)),
-            Period::After => Some(Phase::of_all(Stage::After)),
+            Period::Before => Some(Phase::for_all(Stage::Before)),
+            Period::During => Some(Phase::for_all(Stage::During)),
+            Period::After => Some(Phase::for_all(Stage::After)),
             Period::Incident(name) => match self.case.phase(Stage::During, name) {
                 Ok(phase) => Some(phase),
                 Err(_) => return Vec::new(),
@@ -386,9 +386,9 @@ impl<'a> Figures<'a> {
         vec![phase]
     }
 
-    /// The periods in which a threshold on a figure must hold, besides the whole run: before, during
-    /// and after each incident. Empty if the selection names a period, or has values only for the
-    /// whole run.
+    /// The periods in which a threshold on a figure must hold, besides the whole run: before,
+    /// during and after each incident. Empty if the selection names a period, or has values only
+    /// for the whole run.
     pub(super) fn periods_to_check(&self, selection: &Selection) -> Vec<Period> {
         if !self.has_incidents || selection.period != Period::Usual || !selection.has_phases() {
             return Vec::new();
@@ -406,7 +406,8 @@ impl<'a> Figures<'a> {
         periods
     }
 
-    /// Whether a threshold on the selection must hold during incidents, but only the whole run is known.
+    /// Whether a threshold on the selection must hold during incidents, but only the whole run is
+    /// known.
     pub(super) fn lacks_phases(&self, selection: &Selection) -> bool {
         self.has_incidents
             && selection.period == Period::Usual
@@ -417,7 +418,7 @@ impl<'a> Figures<'a> {
     fn incidents(&self) -> Cow<'a, CaseIncidents> {
         match self.incidents {
             Some(known) => Cow::Borrowed(known),
-            None => Cow::Owned(CaseIncidents::of(self.case)),
+            None => Cow::Owned(CaseIncidents::new(self.case)),
         }
     }
 
@@ -438,7 +439,7 @@ impl<'a> Figures<'a> {
 
     pub(super) fn has_operations_in(&self, phase: &Phase) -> bool {
         self.case.namespaces.iter().any(|namespace| {
-            let scope = Scope::of_namespace(&namespace.name).in_phase(phase.clone());
+            let scope = Scope::for_namespace(&namespace.name).in_phase(phase.clone());
             OpKind::ALL.into_iter().any(|kind| {
                 let answered = self.row(&scope, Measure::rate(kind, MetricName::Throughput));
                 answered.is_some() || self.has_no_answers(&scope, kind)
@@ -472,7 +473,7 @@ impl<'a> Figures<'a> {
             {
                 continue;
             }
-            let scope = narrowed(Scope::of_namespace(&namespace.name), location, phase);
+            let scope = narrowed(Scope::for_namespace(&namespace.name), location, phase);
             parts.extend(self.parts_of_namespace(
                 figure,
                 NamespaceIx::from_position(position),
@@ -665,7 +666,7 @@ impl<'a> Figures<'a> {
             return Missing::NotSimulated;
         };
 
-        let whole_run = Scope::of_namespace(namespace);
+        let whole_run = Scope::for_namespace(namespace);
         let occurs = |&measure: &Measure| match measure.metric {
             MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
             _ => self.row(&whole_run, measure).is_some(),
@@ -723,7 +724,7 @@ impl Figures<'_> {
 
         let mut parts = Vec::new();
         for flow in flows {
-            let scope = narrowed(Scope::of_flow(&flow.name), location, phase);
+            let scope = narrowed(Scope::for_flow(&flow.name), location, phase);
             let part = self.part_of_flow(figure, flow, &scope);
 
             let is_above_zero = part.as_ref().is_ok_and(|value| value.value() > 0.0);
@@ -751,13 +752,13 @@ impl Figures<'_> {
 
     /// Whether the figure depends on changes, and none has put the flows of a client to the test.
     pub(super) fn lacks_changes(&self, figure: Figure, client: &str) -> bool {
-        let changes = self.row(&Scope::of_flow(client), Measure::FLOW_CHANGES);
+        let changes = self.row(&Scope::for_flow(client), Measure::FLOW_CHANGES);
         figure.main_measure().definition().independent == Independent::Changes
             && changes.is_some_and(|changes| changes.estimate.n == 0)
     }
 
     fn why_no_flow_row(&self, figure: Figure, flow: &Flow, scope: &Scope) -> Missing {
-        let whole_run = Scope::of_flow(&flow.name);
+        let whole_run = Scope::for_flow(&flow.name);
         let has_row = |figure: Figure| self.row(&whole_run, figure.main_measure()).is_some();
         let is_during = scope
             .phase()
@@ -792,7 +793,7 @@ fn incident_phases(case: &Case) -> Vec<Phase> {
     for name in case.fixed_incidents() {
         // Of very many incidents, only all together have rows.
         let Ok(phase) = case.phase(Stage::During, &name) else {
-            phases.push(Phase::of_all(Stage::During));
+            phases.push(Phase::for_all(Stage::During));
             break;
         };
         phases.push(phase);

@@ -72,7 +72,7 @@ impl TimeUnit {
 
 impl Rounded {
     /// Rounds a value of a figure. With `extra_digits`, no value is too small to show.
-    pub fn of(figure: Figure, value: f64, extra_digits: u8) -> Rounded {
+    pub fn from_figure(figure: Figure, value: f64, extra_digits: u8) -> Rounded {
         // No answer takes no time; the model merely leaves out what happens within a location.
         let is_latency = matches!(
             figure,
@@ -124,8 +124,9 @@ impl Rounded {
 
 /// The extra digits that a value needs, so that it does not read the same as its limit.
 pub fn digits_to_distinguish(figure: Figure, value: f64, limit: f64) -> u8 {
-    let differ_with =
-        |&digits: &u8| Rounded::of(figure, value, digits) != Rounded::of(figure, limit, digits);
+    let differ_with = |&digits: &u8| {
+        Rounded::from_figure(figure, value, digits) != Rounded::from_figure(figure, limit, digits)
+    };
     (0..=MAX_EXTRA_DIGITS).find(differ_with).unwrap_or(0)
 }
 

@@ -1,9 +1,9 @@
 //! Decides which cases need another round of trials.
 //!
-//! A case goes on while more trials can decide one of its thresholds, or tell it from the best case.
-//! Merely narrowing its main metrics is worth only a part of the budget.
+//! A case goes on while more trials can decide one of its thresholds, or tell it from the best
+//! case. Merely narrowing its main metrics is worth only a part of the budget.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::{Figure, Goal, Selection, Tail, Unit};
 use edgelag_scenario::Scenario;
 
@@ -65,7 +65,7 @@ impl Standing {
         let mut main = shown
             .filter(|it| !it.figure.is_maximum())
             .cloned()
-            .chain(MAIN_FIGURES.map(Selection::of));
+            .chain(MAIN_FIGURES.map(Selection::new));
         let is_precise = main.all(|it| is_precise(&it, &figures));
         Standing {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
@@ -218,7 +218,7 @@ fn is_in_reach(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
     let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.last());
     let tail = Tail {
         draws: (case.write_rate(index) * seconds).min(Tail::REPORTED_DRAWS),
-        queue_wait: Span::ZERO,
+        queue_wait: Duration::ZERO,
     };
     !goal.allows(case.staleness_bound(index, tail).as_secs_f64())
 }

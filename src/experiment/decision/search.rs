@@ -8,7 +8,7 @@ use std::ops::RangeInclusive;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::Case;
 use edgelag_scenario::text::parse_quantity;
 use edgelag_scenario::{Scale, Scenario, Search, SearchNumber, SearchValue, Series};
@@ -30,8 +30,8 @@ const MAX_STEP: f64 = 4.0;
 /// The factor by which a step may miss its target, so that it ends on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
 
-/// After this many values that stay inconclusive with their whole budget, the limit is as well known
-/// as the effort allows.
+/// After this many values that stay inconclusive with their whole budget, the limit is as well
+/// known as the effort allows.
 const MAX_EXHAUSTED: usize = 3;
 const MAX_VALUES: usize = 40;
 
@@ -51,7 +51,8 @@ pub struct Tested {
     pub case: usize,
     /// Whether it passes all thresholds.
     pub status: Status,
-    /// The thresholds that it does not pass, as the user wrote them, and `None` if it is overloaded.
+    /// The thresholds that it does not pass, as the user wrote them, and `None` if it is
+    /// overloaded.
     unmet: Vec<Option<String>>,
     /// See [`Check::used`](super::checks::Check::used).
     used: f64,
@@ -100,8 +101,8 @@ impl Tested {
         })
     }
 
-    /// Whether it is far within its limit, and inconclusive only because it has too few events for a
-    /// narrow interval. Values closer to the limit have more, and may pass.
+    /// Whether it is far within its limit, and inconclusive only because it has too few events for
+    /// a narrow interval. Values closer to the limit have more, and may pass.
     fn is_far_within(&self) -> bool {
         const SHARE_OF_LIMIT: f64 = 0.5;
 
@@ -153,7 +154,8 @@ impl TriedValues {
         }
     }
 
-    /// Adds the points of a series that are refused or have results. `assessed` finds those of a case.
+    /// Adds the points of a series that are refused or have results. `assessed` finds those of a
+    /// case.
     fn add<'a>(
         &mut self,
         series: &Series,
@@ -388,13 +390,13 @@ impl SearchProgress {
 #[derive(Debug)]
 pub struct TimeSearch {
     tried: TriedValues,
-    start: Span,
-    range: RangeInclusive<Span>,
+    start: Duration,
+    range: RangeInclusive<Duration>,
 }
 
 impl TimeSearch {
     /// A search for the shortest or longest time that passes. `range` must contain `start`.
-    pub fn new(minimize: bool, start: Span, range: RangeInclusive<Span>) -> TimeSearch {
+    pub fn new(minimize: bool, start: Duration, range: RangeInclusive<Duration>) -> TimeSearch {
         let tried = TriedValues {
             minimize,
             scale: Scale::Duration,
@@ -411,19 +413,19 @@ impl TimeSearch {
     }
 
     /// The time to try next; `None` if the search is over.
-    pub fn next_time(&self) -> Option<Span> {
+    pub fn next_time(&self) -> Option<Duration> {
         if self.tried.attempts.is_empty() {
             return Some(self.start);
         }
 
-        let time: Span = parse_quantity(&self.tried.next_value()?).ok()?;
+        let time: Duration = parse_quantity(&self.tried.next_value()?).ok()?;
         let time = time.clamp(*self.range.start(), *self.range.end());
         let mut tried = self.tried.attempts.iter();
         tried.all(|it| it.value != number_of(time)).then_some(time)
     }
 
     /// Adds the result of a time.
-    pub fn add(&mut self, time: Span, case: &Case, assessment: &Assessment) {
+    pub fn add(&mut self, time: Duration, case: &Case, assessment: &Assessment) {
         self.tried.insert(Attempt {
             value: number_of(time),
             outcome: Tested::new(0, case, assessment),
@@ -431,7 +433,7 @@ impl TimeSearch {
     }
 
     /// Adds a time whose result is this share of a limit, without a threshold to check it.
-    pub fn add_share_of_limit(&mut self, time: Span, used: f64) {
+    pub fn add_share_of_limit(&mut self, time: Duration, used: f64) {
         let passes = used <= 1.0;
         let tested = Tested {
             case: 0,
@@ -447,7 +449,7 @@ impl TimeSearch {
     }
 
     /// Adds a time that the scenario does not allow.
-    pub fn refuse(&mut self, time: Span, reason: String) {
+    pub fn refuse(&mut self, time: Duration, reason: String) {
         self.tried.insert(Attempt {
             value: number_of(time),
             outcome: Err(reason),
@@ -455,18 +457,18 @@ impl TimeSearch {
     }
 
     /// The best time that passes, or else the one that comes closest, or else the start.
-    pub fn answer(&self) -> Span {
+    pub fn answer(&self) -> Duration {
         let closest = self.tried.closest().map(|(position, _)| position);
         match self.tried.best().or(closest) {
             Some(best) => {
-                Span::from_nanos_f64((1e9 * self.tried.attempts[best].value.number).round())
+                Duration::from_nanos_f64((1e9 * self.tried.attempts[best].value.number).round())
             }
             None => self.start,
         }
     }
 }
 
-fn number_of(time: Span) -> SearchNumber {
+fn number_of(time: Duration) -> SearchNumber {
     let number = time.as_secs_f64();
     SearchNumber {
         text: Scale::Duration.write_near(number, 1.0),
@@ -498,8 +500,8 @@ pub struct Solution {
     /// The next better value; `None` if the search found no limit. If no value passes, the one that
     /// comes closest.
     pub obstacle: Option<Attempt>,
-    /// A value that is worse than the best one and yet fails. If no value passes, one that might but
-    /// is not allowed.
+    /// A value that is worse than the best one and yet fails. If no value passes, one that might
+    /// but is not allowed.
     pub on_worse_side: Option<Attempt>,
     /// The lowest value that was simulated or, if none was allowed, tried.
     pub lowest: SearchNumber,

@@ -1,7 +1,7 @@
 //! How much of a time without answers can pass unseen. Only operations show it, so it may begin
 //! before the first one that gets no answer, and end after the last one.
 
-use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::ThinTraffic;
@@ -114,5 +114,5 @@ fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
         .iter()
         .map(|period| period.end.since(period.start))
         .max()
-        .map_or(0.0, Span::as_secs_f64)
+        .map_or(0.0, Duration::as_secs_f64)
 }

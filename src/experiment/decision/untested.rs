@@ -56,7 +56,7 @@ pub(super) fn namespace_index(value: &FigureValue, figures: &Figures) -> Option<
 }
 
 fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
-    let scope = Scope::of_namespace(&namespace.name);
+    let scope = Scope::for_namespace(&namespace.name);
     let is_read = [OpKind::Read, OpKind::Update]
         .into_iter()
         .any(|kind| figures.has_answers(&scope, kind));
@@ -67,7 +67,7 @@ fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
 fn is_measured(incident: &str, figures: &Figures) -> bool {
     // Of very many incidents, only all together have rows.
     let phase = figures.case().phase(Stage::During, incident);
-    figures.has_operations_in(&phase.unwrap_or(Phase::of_all(Stage::During)))
+    figures.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
 }
 
 /// Whether a goal for this figure asks what faults and peaks do, if a case has any.

@@ -1,6 +1,6 @@
 //! The times of faults, and their labels.
 
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{Fault, FaultEffect, FaultKind};
 use edgelag_model::topology::without_covered_nodes;
@@ -75,8 +75,9 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
                     trial,
                     location: location.clone(),
                     kind: fault.kind.name(),
-                    from: Span::from_nanos(period.from).as_secs_f64(),
-                    to: Span::from_nanos(period.until.min(case.duration.as_nanos())).as_secs_f64(),
+                    from: Duration::from_nanos(period.from).as_secs_f64(),
+                    to: Duration::from_nanos(period.until.min(case.duration.as_nanos()))
+                        .as_secs_f64(),
                 });
             }
         }

@@ -25,7 +25,7 @@ pub struct Faults {
 
 impl Faults {
     /// For each namespace of a case.
-    pub(crate) fn of(outcome: &CaseTrials) -> Vec<Faults> {
+    pub(crate) fn new(outcome: &CaseTrials) -> Vec<Faults> {
         let mut all = Vec::new();
         for (position, namespace) in outcome.case.namespaces.iter().enumerate() {
             all.push(Faults {

@@ -17,7 +17,8 @@ edgelag_base::named! {
     pub enum RecoveryMetric {
         /// The share of faults with a complete recovery.
         Recovered = "recovered",
-        /// The time until failures, stale reads, latency and origin requests are back to the baseline.
+        /// The time until failures, stale reads, latency and origin requests are back to the
+        /// baseline.
         Time = "recovery",
         /// The time until failures are back to the baseline.
         TimeOfFailures = "recovery_failures",
@@ -72,7 +73,7 @@ pub struct Recovery {
 /// recoveries, their times, and the largest surge of requests to the replicas that any fault
 /// causes.
 pub(crate) fn recovery_estimates(outcome: &CaseTrials, namespace: usize) -> Vec<RecoveryEstimate> {
-    let all = Occurrences::of(outcome, namespace);
+    let all = Occurrences::new(outcome, namespace);
 
     let by_fault = all.by_fault(&outcome.case.faults);
     let surges = by_fault
@@ -92,7 +93,7 @@ pub(crate) fn recovery_estimates(outcome: &CaseTrials, namespace: usize) -> Vec<
 /// The recovery of the namespace at this position from each fault. Faults with the same name are
 /// combined.
 pub(crate) fn recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Recovery> {
-    let all = Occurrences::of(outcome, namespace);
+    let all = Occurrences::new(outcome, namespace);
 
     let mut recoveries = Vec::new();
     for NamedFault { fault, occurrences } in all.by_fault(&outcome.case.faults) {
@@ -131,7 +132,7 @@ struct NamedFault<'a> {
 }
 
 impl Occurrences {
-    fn of(outcome: &CaseTrials, namespace: usize) -> Occurrences {
+    fn new(outcome: &CaseTrials, namespace: usize) -> Occurrences {
         let namespace = NamespaceIx::from_position(namespace);
         Occurrences {
             by_trial: per_trial(&outcome.trials, |trial| {
@@ -171,7 +172,7 @@ impl Occurrences {
         });
 
         let with_faults = self.by_trial.iter().filter(|trial| !trial.is_empty());
-        let sample = EffectiveSample::of_trials(with_faults.count());
+        let sample = EffectiveSample::from_trials(with_faults.count());
         Some(RecoveryEstimate {
             metric: RecoveryMetric::Recovered,
             stat: Stat::Rate,

@@ -111,20 +111,20 @@ pub(super) fn add_capacity(
     if case.measures_evictions() {
         let evictions = per_trial(&caches, |cache| cache.evictions);
         table.add_per_second(
-            Measure::of_all_ops(MetricName::Evictions, Stat::Rate),
+            Measure::for_all_ops(MetricName::Evictions, Stat::Rate),
             &evictions,
         );
     }
 
     let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
     table.add_mean(
-        Measure::of_all_ops(MetricName::CacheEntries, Stat::Mean),
+        Measure::for_all_ops(MetricName::CacheEntries, Stat::Mean),
         &entries,
     );
 
     let bytes = per_trial(&caches, |cache| (cache.bytes as f64, 1));
     table.add_mean(
-        Measure::of_all_ops(MetricName::CacheBytes, Stat::Mean),
+        Measure::for_all_ops(MetricName::CacheBytes, Stat::Mean),
         &bytes,
     );
 }

@@ -100,7 +100,7 @@ impl<'a> NamespaceTrials<'a> {
             namespace,
             tallies: outcome.namespace_tallies(index),
             failures: failure_metrics.of_namespace(&namespace.name),
-            sample: EffectiveSample::of(outcome, index),
+            sample: EffectiveSample::new(outcome, index),
             longest_stale: LongestStale::anywhere(outcome, NamespaceIx::from_position(index)),
         }
     }
@@ -109,7 +109,7 @@ impl<'a> NamespaceTrials<'a> {
     fn overall_rows(&self) -> Vec<Row> {
         let case = self.outcome.case;
         let tallies = &self.tallies;
-        let scope = Scope::of_namespace(&self.namespace.name);
+        let scope = Scope::for_namespace(&self.namespace.name);
         let mut table = ScopeTable::new(case, scope, self.sample);
 
         self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
@@ -142,7 +142,7 @@ impl<'a> NamespaceTrials<'a> {
         };
 
         let case = self.outcome.case;
-        let scope = Scope::of_namespace(&self.namespace.name).at(&case.locations[location].name);
+        let scope = Scope::for_namespace(&self.namespace.name).at(&case.locations[location].name);
         let mut table = ScopeTable::new(case, scope, self.sample.at(&tallies));
 
         self.add_common_rows(&mut table, &tallies, Some(location));

@@ -41,7 +41,7 @@ pub struct TrialRows {
 impl CaseSummary {
     /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
     /// of them report the same metrics.
-    pub fn of(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
+    pub fn new(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let rows = all_rows(outcome, failure_metrics);
         CaseSummary {
             server_timelines: server_timelines(outcome),

@@ -63,9 +63,9 @@ pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceT
 
 /// Adds the share of writes that lost against an earlier one because of their timestamps.
 pub(super) fn add_superseded_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let outranked = per_trial(tallies, |tally| tally.outranked.as_pair());
+    let superseded = per_trial(tallies, |tally| tally.superseded.as_pair());
     table.add_share(
         Measure::rate(OpKind::Write, MetricName::SupersededWrites),
-        &outranked,
+        &superseded,
     );
 }

@@ -44,7 +44,7 @@ pub(super) fn rows_of_all_namespaces(outcome: &CaseTrials) -> Vec<Row> {
         return Vec::new();
     }
 
-    let sample = EffectiveSample::of_trials(outcome.trials.len());
+    let sample = EffectiveSample::from_trials(outcome.trials.len());
     let mut table = ScopeTable::new(outcome.case, Scope::ALL, sample);
 
     let mut bills = Vec::new();

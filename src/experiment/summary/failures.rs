@@ -34,7 +34,7 @@ pub(super) struct NamespaceFailures {
 
 impl FailureMetrics {
     /// The kinds of failures observed in several cases.
-    pub fn of(outcomes: &[CaseTrials]) -> FailureMetrics {
+    pub fn new(outcomes: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
         for outcome in outcomes {
             failure_metrics.add(outcome);
@@ -149,7 +149,7 @@ pub(super) fn add_lost_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally
 /// Adds the recovery from all faults of the namespace at this position.
 pub(super) fn add_recovery(table: &mut ScopeTable, outcome: &CaseTrials, namespace: usize) {
     for estimate in recovery_estimates(outcome, namespace) {
-        let measure = Measure::of_all_ops(estimate.metric.in_summary(), estimate.stat);
+        let measure = Measure::for_all_ops(estimate.metric.in_summary(), estimate.stat);
         table.add(measure, Some(estimate.sampled));
     }
 }

@@ -1,7 +1,7 @@
 //! The flows of each client with steps: how many break and why, how long they take, and how often
 //! they repeat a step.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::{Break, Flow, Measure, MetricName, OpLabel, Stat};
 use edgelag_sim::counters::{FlowOutcomes, FlowTally};
 use edgelag_stats::Estimate;
@@ -74,12 +74,12 @@ impl<'a> FlowTrials<'a> {
             tallies,
             changes,
             causes,
-            sample: EffectiveSample::of_flow(outcome, flow, all_changes),
+            sample: EffectiveSample::for_flow(outcome, flow, all_changes),
         }
     }
 
     fn scope(&self) -> Scope {
-        Scope::of_flow(&self.flow.name)
+        Scope::for_flow(&self.flow.name)
     }
 
     fn overall_rows(&self) -> Vec<Row> {
@@ -97,7 +97,7 @@ impl<'a> FlowTrials<'a> {
         if self.flow.has_fallback() {
             let counts = per_trial(&self.tallies, |it| (it.fallbacks, it.outcomes().count()));
             table.add_share(
-                Measure::of_all_ops(MetricName::FlowFallbacks, Stat::Rate),
+                Measure::for_all_ops(MetricName::FlowFallbacks, Stat::Rate),
                 &counts,
             );
         }
@@ -130,7 +130,7 @@ impl<'a> FlowTrials<'a> {
             let lengths = phase_lengths(self.outcome, group, phase.stage);
             let mut outcomes = Vec::new();
             for (tally, &length) in self.tallies.iter().zip(&lengths) {
-                if length > Span::ZERO {
+                if length > Duration::ZERO {
                     outcomes.push(tally.in_phase(group, phase.stage));
                 }
             }

@@ -1,7 +1,7 @@
 //! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
 //! long after the last incident, and the longest time without an answer.
 
-use edgelag_base::{Failure, Span};
+use edgelag_base::{Duration, Failure};
 use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{NamespaceTally, PhaseTally, UnansweredTime};
@@ -29,7 +29,7 @@ pub(super) fn phase_rows(
         sample,
     } in phase_trials(outcome, namespace)
     {
-        let scope = Scope::of_namespace(&case.namespaces[namespace].name).in_phase(phase);
+        let scope = Scope::for_namespace(&case.namespaces[namespace].name).in_phase(phase);
 
         let mut table = ScopeTable::new(case, scope.clone(), sample);
         for op in OpKind::ALL {
@@ -112,8 +112,8 @@ fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
     }
 }
 
-/// Adds a count per second of a phase, whose length may differ between trials. Its `n` is the sum of
-/// the counts.
+/// Adds a count per second of a phase, whose length may differ between trials. Its `n` is the sum
+/// of the counts.
 fn add_per_second(
     table: &mut ScopeTable,
     measure: Measure,
@@ -201,7 +201,7 @@ fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<Unanswe
 
 /// Whether a fault continues after the end of the trial, and began too late to cause a longer time
 /// than `longest`. The trials cannot tell whether it would.
-fn has_unfinished_fault(case: &Case, longest: Span) -> bool {
+fn has_unfinished_fault(case: &Case, longest: Duration) -> bool {
     let mut periods = case
         .faults
         .iter()

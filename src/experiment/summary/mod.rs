@@ -42,11 +42,11 @@ pub struct Summary {
 
 /// The estimates of all outcomes.
 pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
-    let failure_metrics = FailureMetrics::of(outcomes);
+    let failure_metrics = FailureMetrics::new(outcomes);
 
     let mut summary = Summary::default();
     for outcome in outcomes {
-        summary.push(CaseSummary::of(outcome, &failure_metrics));
+        summary.push(CaseSummary::new(outcome, &failure_metrics));
     }
     summary
 }
@@ -54,7 +54,7 @@ pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
 /// Only the estimates over all locations, which is fast enough to repeat while a run is in
 /// progress. Outcomes without trials are skipped.
 pub fn summarise_overall(outcomes: &[CaseTrials]) -> Summary {
-    let failure_metrics = FailureMetrics::of(outcomes);
+    let failure_metrics = FailureMetrics::new(outcomes);
 
     let mut summary = Summary::default();
     for outcome in outcomes {

@@ -44,7 +44,10 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
         let mut table = ScopeTable::new(case, scope, EffectiveSample::for_link(outcome));
 
         let egress = per_trial(&outcome.trials, |trial| trial.egress[at]);
-        table.add_per_second(Measure::of_all_ops(MetricName::Egress, Stat::Rate), &egress);
+        table.add_per_second(
+            Measure::for_all_ops(MetricName::Egress, Stat::Rate),
+            &egress,
+        );
         rows.extend(table.into_rows());
     }
     rows
@@ -54,7 +57,7 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
 pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
     let phases = phases(case);
-    let sample = EffectiveSample::of_trials(outcome.trials.len());
+    let sample = EffectiveSample::from_trials(outcome.trials.len());
 
     let mut rows = Vec::new();
     for (index, servers) in case.limited_stations() {
@@ -79,7 +82,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
     let measured_nanos = table.measured_seconds() * NANOS_PER_SECOND;
     let lengths = per_trial(tallies, |tally| (tally.queued as f64 / measured_nanos, 1));
     table.add_mean(
-        Measure::of_all_ops(MetricName::QueueLength, Stat::Mean),
+        Measure::for_all_ops(MetricName::QueueLength, Stat::Mean),
         &lengths,
     );
 
@@ -90,7 +93,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
         .unwrap_or(0);
     let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
     table.add_observed(
-        Measure::of_all_ops(MetricName::QueueLength, Stat::Max),
+        Measure::for_all_ops(MetricName::QueueLength, Stat::Max),
         estimate,
     );
 
@@ -99,7 +102,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
             (tally.refused, tally.refused + tally.waits.count())
         });
         table.add_share(
-            Measure::of_all_ops(MetricName::QueueRejections, Stat::Rate),
+            Measure::for_all_ops(MetricName::QueueRejections, Stat::Rate),
             &refused,
         );
     }

@@ -1,10 +1,10 @@
 //! How long values stay stale.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, WeightSums};
-use edgelag_stats::{Estimate, Histogram, Redistribution, Resolution};
+use edgelag_stats::{Estimate, Histogram, KaplanMeier, Resolution};
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -29,7 +29,7 @@ pub(super) fn add_staleness_window(
     let seconds = longest.nanos as f64 / NANOS_PER_SECOND;
     // A bound may be exceeded by one delay in a million, and then bounds nothing.
     let bound = match longest.bound {
-        bound if bound < Span::MAX && bound.as_nanos() >= longest.nanos => {
+        bound if bound < Duration::MAX && bound.as_nanos() >= longest.nanos => {
             bound.as_nanos() as f64 / NANOS_PER_SECOND
         }
         _ => f64::INFINITY,
@@ -71,7 +71,7 @@ fn observations(tally: &LocationTally) -> u64 {
 /// statistic that depends on their length is a lower bound.
 fn add_partly_hidden(
     table: &mut ScopeTable,
-    distribution: Redistribution,
+    distribution: KaplanMeier,
     longest: LongestStale,
     resolution: Resolution,
 ) {

@@ -65,7 +65,7 @@ pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) 
 
 /// Adds the mean in a phase.
 pub(super) fn add_phase(table: &mut ScopeTable, trials: &[ServerTrial], counted: &CountedPhase) {
-    let period = BusyPeriod::of_phase(trials, counted.group, counted.phase.stage);
+    let period = BusyPeriod::for_phase(trials, counted.group, counted.phase.stage);
     table.add(Measure::UTILIZATION, period.estimate());
 }
 
@@ -95,7 +95,7 @@ impl BusyPeriod {
         }
     }
 
-    fn of_phase(trials: &[ServerTrial], group: usize, stage: Stage) -> BusyPeriod {
+    fn for_phase(trials: &[ServerTrial], group: usize, stage: Stage) -> BusyPeriod {
         let mut period = BusyPeriod::NEAR_INCIDENT;
         for trial in trials {
             let Some(stages) = trial.tally.phases.get(group) else {
@@ -113,7 +113,7 @@ impl BusyPeriod {
     }
 
     /// Successive seconds after the start or end of an incident, as far as they were measured.
-    fn of_seconds(trials: &[ServerTrial], change: usize, run: Range<usize>) -> BusyPeriod {
+    fn for_seconds(trials: &[ServerTrial], change: usize, run: Range<usize>) -> BusyPeriod {
         let mut period = BusyPeriod::NEAR_INCIDENT;
         for trial in trials {
             let seconds = trial.tally.seconds_after_changes().nth(change);
@@ -179,7 +179,7 @@ fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
 
     let groups = trials.first().map_or(0, |trial| trial.tally.phases.len());
     for group in 0..groups {
-        let during = BusyPeriod::of_phase(trials, group, Stage::During);
+        let during = BusyPeriod::for_phase(trials, group, Stage::During);
         let bound = during.lower_bound(STANDARD_ERRORS_OF_INCIDENTS, dispersion);
         if bound > highest_bound && during.utilization() > busiest.utilization() {
             busiest = during;
@@ -232,7 +232,7 @@ fn runs_of_seconds(trials: &[ServerTrial]) -> Vec<BusyPeriod> {
     for (change, seconds) in first.tally.seconds_after_changes().enumerate() {
         for length in PERIOD_SLICES {
             for end in length..=seconds.len() {
-                let period = BusyPeriod::of_seconds(trials, change, end - length..end);
+                let period = BusyPeriod::for_seconds(trials, change, end - length..end);
                 if period.trials.len() == trials.len() {
                     periods.push(period);
                 }

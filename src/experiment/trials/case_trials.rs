@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::{Span, StationIx};
+use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{Case, UnknownQueue};
 use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
@@ -42,7 +42,8 @@ impl<'a> CaseTrials<'a> {
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
 
-        // The trials that happened to finish are no fair sample, so a stopped one replaces them all.
+        // The trials that happened to finish are no fair sample, so a stopped one replaces them
+        // all.
         if let Some(stopped) = self
             .trials
             .iter()
@@ -111,9 +112,9 @@ impl<'a> CaseTrials<'a> {
     }
 
     /// The longest time that a request has waited for a server.
-    pub fn longest_queue_wait(&self) -> Span {
+    pub fn longest_queue_wait(&self) -> Duration {
         let stations = self.trials.iter().flat_map(|trial| &trial.stations);
-        Span::from_nanos(stations.filter_map(|it| it.waits.max()).max().unwrap_or(0))
+        Duration::from_nanos(stations.filter_map(|it| it.waits.max()).max().unwrap_or(0))
     }
 
     /// What each trial counted at a station.

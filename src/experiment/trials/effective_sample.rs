@@ -4,7 +4,7 @@
 //! For the same reason, an operation of a weighted sample does not count with its weight here.
 
 use edgelag_base::dist::{Dist, LagCycles};
-use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_sim::counters::{LocationTally, StationTally, WeightSums};
@@ -46,7 +46,7 @@ pub(crate) struct EffectiveSample {
 
 impl EffectiveSample {
     /// For a namespace over all locations.
-    pub(crate) fn of(outcome: &CaseTrials, namespace: usize) -> EffectiveSample {
+    pub(crate) fn new(outcome: &CaseTrials, namespace: usize) -> EffectiveSample {
         let case = outcome.case;
         let index = NamespaceIx::from_position(namespace);
         let trials = outcome.trials.len() as f64;
@@ -84,7 +84,7 @@ impl EffectiveSample {
     }
 
     /// For a flow that this number of `changes` has put to the test; `None` if none can break it.
-    pub(crate) fn of_flow(
+    pub(crate) fn for_flow(
         outcome: &CaseTrials,
         flow: &Flow,
         changes: Option<u64>,
@@ -103,12 +103,12 @@ impl EffectiveSample {
             episodes: lag_windows(case, flow) * trials as f64 / weights.time.typical,
             idle_share: lowest_idle_share(outcome),
             weights,
-            ..EffectiveSample::of_trials(trials)
+            ..EffectiveSample::from_trials(trials)
         }
     }
 
     /// For a number of trials without further information.
-    pub(crate) fn of_trials(trials: usize) -> EffectiveSample {
+    pub(crate) fn from_trials(trials: usize) -> EffectiveSample {
         EffectiveSample {
             trials: trials as f64,
             commits: 0.0,
@@ -132,7 +132,7 @@ impl EffectiveSample {
         EffectiveSample {
             weights: case.greatest_typical_weights(),
             idle_share: idle_share(tallies).unwrap_or(1.0),
-            ..EffectiveSample::of_trials(tallies.len())
+            ..EffectiveSample::from_trials(tallies.len())
         }
     }
 
@@ -140,7 +140,7 @@ impl EffectiveSample {
     pub(crate) fn for_link(outcome: &CaseTrials) -> EffectiveSample {
         EffectiveSample {
             weights: outcome.case.greatest_typical_weights(),
-            ..EffectiveSample::of_trials(outcome.trials.len())
+            ..EffectiveSample::from_trials(outcome.trials.len())
         }
     }
 
@@ -345,9 +345,10 @@ fn idle_share(tallies: &[&StationTally]) -> Option<f64> {
 
 /// The measured time divided by the time whose writes one failover may lose by chance.
 ///
-/// If no trial of T loses a write, fewer than 3 / T bursts are lost per trial, with 95 % confidence.
-/// Faults at fixed times lose the same period in each trial, except for what is random: how far
-/// replicas lag, and what a lossy link delays. Faults at random times can also wipe everything.
+/// If no trial of T loses a write, fewer than 3 / T bursts are lost per trial, with 95 %
+/// confidence. Faults at fixed times lose the same period in each trial, except for what is random:
+/// how far replicas lag, and what a lossy link delays. Faults at random times can also wipe
+/// everything.
 fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
     let measured = case.duration.since(case.warmup);
@@ -372,8 +373,8 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     measured.as_nanos() as f64 / (burst.as_nanos() as f64).max(1.0)
 }
 
-/// The measured time divided by that for which a high lag lasts in the namespaces whose versions the
-/// flow compares; infinite if each write draws its own lag.
+/// The measured time divided by that for which a high lag lasts in the namespaces whose versions
+/// the flow compares; infinite if each write draws its own lag.
 ///
 /// In a log, the lag is a state, and breaks all flows while it is high. So such episodes count as
 /// random faults do in [`fault_windows`].
@@ -389,7 +390,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     compared.sort_unstable();
     compared.dedup();
 
-    let mut lags: Vec<&Dist<Span>> = Vec::new();
+    let mut lags: Vec<&Dist<Duration>> = Vec::new();
     for index in compared {
         let namespace = &case.namespaces[index];
         if let Some(of_replicas) = namespace.policy.lags()
@@ -402,7 +403,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     }
 
     match lags.into_iter().map(LagCycles::episode).max() {
-        None | Some(Span::ZERO) => f64::INFINITY,
+        None | Some(Duration::ZERO) => f64::INFINITY,
         Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
     }
 }
@@ -425,6 +426,8 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
     let longest = mean_durations.into_iter().reduce(f64::max)?;
 
     let measured = case.duration.since(case.warmup).as_nanos() as f64;
-    let timeout = case.namespaces[namespace].timeout.map_or(0, Span::as_nanos) as f64;
+    let timeout = case.namespaces[namespace]
+        .timeout
+        .map_or(0, Duration::as_nanos) as f64;
     Some(measured / (longest + timeout).max(1.0))
 }

@@ -1,10 +1,10 @@
 //! The longest time for which an old value could be read, from all that the trials saw.
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Namespace, Tail};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, StaleTimes, WeightSums};
-use edgelag_stats::Redistribution;
+use edgelag_stats::KaplanMeier;
 
 use super::case_trials::{CaseTrials, per_trial};
 
@@ -12,8 +12,8 @@ use super::case_trials::{CaseTrials, per_trial};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LongestStale {
     pub(crate) nanos: u64,
-    /// The longest time that the scenario allows; [`Span::MAX`] if nothing limits it.
-    pub(crate) bound: Span,
+    /// The longest time that the scenario allows; [`Duration::MAX`] if nothing limits it.
+    pub(crate) bound: Duration,
     /// Whether old values outlived the trials, so that the followed writes are no fair sample.
     is_cut_short: bool,
     /// How often a typical followed write was counted; 1 without a sample.
@@ -64,9 +64,8 @@ impl LongestStale {
     }
 
     /// The distribution of the times of followed writes, if `self` is their maximum.
-    pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> Redistribution {
-        let distribution =
-            Redistribution::new(&per_trial(trials, |times| &times.sample), self.weight);
+    pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> KaplanMeier {
+        let distribution = KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight);
         if self.is_cut_short {
             distribution
         } else {

@@ -1,6 +1,6 @@
 //! What trials have counted before, during and after faults and peaks.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::{Case, Phase, Stage};
 use edgelag_sim::counters::{IncidentTally, NamespaceTally, PhaseTally};
 
@@ -28,14 +28,14 @@ pub(crate) fn phases(case: &Case) -> Vec<CountedPhase> {
 }
 
 /// How long a stage of a group of incidents lasted in each trial, after the warm-up.
-pub(crate) fn phase_lengths(outcome: &CaseTrials, group: usize, stage: Stage) -> Vec<Span> {
+pub(crate) fn phase_lengths(outcome: &CaseTrials, group: usize, stage: Stage) -> Vec<Duration> {
     // All namespaces have the same phases.
     per_trial(&outcome.namespace_tallies(0), |tally| {
         let stages = tally
             .incidents
             .as_ref()
             .and_then(|all| all.groups.get(group));
-        stages.map_or(Span::ZERO, |stages| stages[stage as usize].length)
+        stages.map_or(Duration::ZERO, |stages| stages[stage as usize].length)
     })
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn phase_trials<'t>(outcome: &'t CaseTrials, namespace: usize) -> Vec
     if tallies.is_empty() {
         return Vec::new();
     }
-    let sample = EffectiveSample::of(outcome, namespace);
+    let sample = EffectiveSample::new(outcome, namespace);
     let measured_seconds = case.duration.since(case.warmup).as_secs_f64() * tallies.len() as f64;
 
     let mut all = Vec::new();
@@ -69,7 +69,7 @@ pub(crate) fn phase_trials<'t>(outcome: &'t CaseTrials, namespace: usize) -> Vec
             .iter()
             .filter_map(|tally| tally.groups.get(group))
             .map(|stages| &stages[phase.stage as usize])
-            .filter(|trial| trial.length > Span::ZERO)
+            .filter(|trial| trial.length > Duration::ZERO)
             .collect();
         let seconds: f64 = trials.iter().map(|trial| trial.length.as_secs_f64()).sum();
 

@@ -35,7 +35,7 @@ impl Explanation {
     ///
     /// # Panics
     /// If the history belongs to another trial.
-    pub fn of(context: &TrialContext, history: &History, pick: SelectedRead) -> Explanation {
+    pub fn new(context: &TrialContext, history: &History, pick: SelectedRead) -> Explanation {
         let read = &history.records[pick.record];
         let traced = trace_key(context.case, context.trial, read.namespace, read.key)
             .expect("the trial of the history has finished");
@@ -43,7 +43,7 @@ impl Explanation {
 
         Explanation {
             pick,
-            facts: ReadHistory::of(context.case, context.single_case, history, read, steps),
+            facts: ReadHistory::new(context.case, context.single_case, history, read, steps),
             elsewhere: probe_other_locations(context, read),
         }
     }

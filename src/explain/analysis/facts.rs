@@ -1,7 +1,7 @@
 //! Reconstructs what happened to a stale read, from the trace of its key and the history of its
 //! trial.
 
-use edgelag_base::{Span, Time, Version};
+use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::{Case, Namespace};
 use edgelag_scenario::{SingleCase, quoted};
@@ -32,7 +32,7 @@ pub struct ReadHistory {
     /// The number of versions behind.
     pub behind: u32,
     /// The time between the commit of the first missed write and the start of the read.
-    pub(crate) overdue: Span,
+    pub(crate) overdue: Duration,
     /// The first missed write, or the one that a flow required.
     pub missed: MissedWrite,
     /// The newest version that was committed when the read started.
@@ -56,7 +56,7 @@ pub struct ReadHistory {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ReadRule {
     /// With the state of this long ago.
-    Past(Span),
+    Past(Duration),
     /// At a random replica.
     RandomReplica,
     /// At a random backup.
@@ -64,7 +64,7 @@ pub(crate) enum ReadRule {
 }
 
 impl ReadRule {
-    fn of(namespace: &Namespace, single_case: &SingleCase) -> Option<ReadRule> {
+    fn new(namespace: &Namespace, single_case: &SingleCase) -> Option<ReadRule> {
         let policy = format!("namespace.{}.replication", quoted(&namespace.name));
         if let Some(age) = single_case.read(&format!("{policy}.consensus.reads.past")) {
             return Some(ReadRule::Past(age));
@@ -86,7 +86,7 @@ impl ReadHistory {
     }
 
     /// Reconstructs a stale read of a history. `steps` is the trace of its key.
-    pub(super) fn of(
+    pub(super) fn new(
         case: &Case,
         single_case: &SingleCase,
         history: &History,
@@ -94,12 +94,12 @@ impl ReadHistory {
         steps: &[Step],
     ) -> ReadHistory {
         let first_missed = read.staleness().expect("the read is stale").first_missed;
-        ReadHistory::of_missed(case, single_case, history, read, first_missed, steps)
+        ReadHistory::for_missed(case, single_case, history, read, first_missed, steps)
     }
 
     /// Reconstructs a stale read with respect to any of the writes that the read missed, given by
     /// the time of its commit.
-    pub(super) fn of_missed(
+    pub(super) fn for_missed(
         case: &Case,
         single_case: &SingleCase,
         history: &History,
@@ -109,12 +109,12 @@ impl ReadHistory {
     ) -> ReadHistory {
         let behind = read.behind();
         let namespace = &case.namespaces[read.namespace];
-        let required = RequiredReplies::of(namespace, single_case);
+        let required = RequiredReplies::new(namespace, single_case);
         let of_key = history.of_key(read.namespace, read.key);
 
         let value = find_served_value(read, steps);
-        let served = ServingLocation::of(read, value.request, steps);
-        let mut value_path = ValuePath::of(namespace, &served, value, steps);
+        let served = ServingLocation::new(read, value.request, steps);
+        let mut value_path = ValuePath::new(namespace, &served, value, steps);
         keep_first(
             &mut value_path.answers,
             |answer| answer.replica,
@@ -148,7 +148,7 @@ impl ReadHistory {
             later_read: first_later_read(read, &of_key, miss),
             steps: steps.to_vec(),
             numbers,
-            read_rule: ReadRule::of(namespace, single_case),
+            read_rule: ReadRule::new(namespace, single_case),
         }
     }
 }
@@ -224,6 +224,6 @@ fn receipts(
     placement
         .replicas()
         .filter(|&replica| namespace.policy.may_store(replica, read.key, placement))
-        .map(|replica| ReplicaReceipt::of(replica, placement.at[replica], miss, steps))
+        .map(|replica| ReplicaReceipt::new(replica, placement.at[replica], miss, steps))
         .collect()
 }

@@ -1,6 +1,6 @@
 //! What is known about a read that failed.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_sim::counters::FaultPeriod;
 use edgelag_sim::{History, Record};
 
@@ -90,8 +90,8 @@ pub(super) fn active_during(read: &Record, periods: &[FaultPeriod]) -> Vec<Activ
         .iter()
         .map(|period| ActiveFault {
             fault: usize::from(period.fault),
-            from: Time::ZERO + Span::from_nanos(period.from),
-            until: Time::ZERO + Span::from_nanos(period.until),
+            from: Time::ZERO + Duration::from_nanos(period.from),
+            until: Time::ZERO + Duration::from_nanos(period.until),
         })
         .filter(|active| active.from <= read.ended() && read.begun <= active.until)
         .collect()

@@ -75,7 +75,7 @@ enum Candidates<'a> {
 
 impl FlowExplanation {
     /// Explains a selected flow. If a read of it is stale, repeats the trial to trace its key.
-    pub(super) fn of(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
+    pub(super) fn new(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
         let violated = if flow.cause == Break::Error {
@@ -86,7 +86,7 @@ impl FlowExplanation {
         let Some(requirement) = violated else {
             return FlowExplanation {
                 earlier: None,
-                last: StepFacts::of(evidence, flow, last_step, Candidates::Versions(&[])),
+                last: StepFacts::new(evidence, flow, last_step, Candidates::Versions(&[])),
                 faults: active_during(flow.last(), evidence.faults),
                 pick,
             };
@@ -111,8 +111,8 @@ impl FlowExplanation {
             }
             None => (Candidates::Versions(&seen), Candidates::Versions(&seen)),
         };
-        let mut earlier = StepFacts::of(evidence, flow, requirement.step, of_earlier);
-        let mut last = StepFacts::of(evidence, flow, last_step, of_last);
+        let mut earlier = StepFacts::new(evidence, flow, requirement.step, of_earlier);
+        let mut last = StepFacts::new(evidence, flow, last_step, of_last);
 
         match flow.cause {
             Break::TooNew => earlier.explain_staleness(evidence),
@@ -152,7 +152,12 @@ impl FlowExplanation {
 }
 
 impl StepFacts {
-    fn of(evidence: Evidence, flow: &BrokenFlow, step: usize, candidates: Candidates) -> StepFacts {
+    fn new(
+        evidence: Evidence,
+        flow: &BrokenFlow,
+        step: usize,
+        candidates: Candidates,
+    ) -> StepFacts {
         let operation = *flow.result_of(step);
         let of_key = evidence.history.of_key(operation.namespace, operation.key);
         let numbers = VersionNumbers::new(
@@ -214,7 +219,7 @@ impl StepFacts {
 
         let Evidence { case, trial, .. } = evidence;
         let traced = trace_key_until(case, trial, read.namespace, read.key, evidence.until);
-        self.stale = Some(ReadHistory::of_missed(
+        self.stale = Some(ReadHistory::for_missed(
             case,
             evidence.single_case,
             evidence.history,

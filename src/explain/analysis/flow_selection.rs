@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::{FlowIx, Span};
+use edgelag_base::{Duration, FlowIx};
 use edgelag_model::case::Break;
 use edgelag_sim::BrokenFlow;
 use edgelag_sim::counters::FlowTally;
@@ -89,6 +89,6 @@ fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
 }
 
 /// For how long the version had been replaced that a flow needed, or else that it got.
-fn lateness(flow: &BrokenFlow) -> Option<Span> {
+fn lateness(flow: &BrokenFlow) -> Option<Duration> {
     flow.keep_needed.or_else(|| flow.last().overdue())
 }

@@ -47,7 +47,7 @@ pub(super) struct Miss<'a> {
 }
 
 impl ReplicaReceipt {
-    pub(super) fn of(
+    pub(super) fn new(
         replica: ReplicaIx,
         at: LocationIx,
         miss: Miss,

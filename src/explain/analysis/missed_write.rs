@@ -37,7 +37,7 @@ pub(super) struct RequiredReplies {
 }
 
 impl RequiredReplies {
-    pub(super) fn of(namespace: &Namespace, single_case: &SingleCase) -> RequiredReplies {
+    pub(super) fn new(namespace: &Namespace, single_case: &SingleCase) -> RequiredReplies {
         if let PolicyKind::Quorum(quorum) = namespace.policy.kind()
             && let Some(sizes) = quorum.sizes()
         {

@@ -71,9 +71,9 @@ impl VersionNumbers {
     }
 
     /// If replicas discard a version: the number of the older version with a later time stamp.
-    pub(crate) fn outranking(&self, version: Version) -> Option<u32> {
+    pub(crate) fn superseding(&self, version: Version) -> Option<u32> {
         let number = *self.by_stamp.get(&version.number())?;
-        let stamp = self.places[number as usize - 1].outranked_by()?;
+        let stamp = self.places[number as usize - 1].superseded_by()?;
         self.by_stamp.get(&stamp).copied()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, Trace};
 use edgelag_model::topology;
 use edgelag_scenario::Scenario;
@@ -175,7 +175,7 @@ fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<()
 
 /// Selects a time of the trial, or one as written in the trace of the clients that are selected.
 fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
-    let not_a_duration = match parse_quantity::<Span>(text) {
+    let not_a_duration = match parse_quantity::<Duration>(text) {
         Ok(since_start) => {
             selector.at = Some(Time::ZERO + since_start);
             return Ok(());

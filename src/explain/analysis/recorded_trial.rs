@@ -71,7 +71,7 @@ impl<'a> RecordedTrial<'a> {
     pub fn find(scenario: &'a Scenario, query: &WhyQuery) -> Result<RecordedTrial<'a>, WhyError> {
         let positions = query.cases(scenario)?;
 
-        let mut recorded = RecordedTrial::of_case(scenario, positions.start, query)?;
+        let mut recorded = RecordedTrial::for_case(scenario, positions.start, query)?;
         let mut first_stale = None;
         for position in positions.skip(1) {
             match recorded.finding {
@@ -83,7 +83,7 @@ impl<'a> RecordedTrial<'a> {
             if first_stale.is_none() || has_flows && query.asks_for_flows() {
                 // Two histories may not fit into the memory.
                 drop(recorded);
-                recorded = RecordedTrial::of_case(scenario, position, query)?;
+                recorded = RecordedTrial::for_case(scenario, position, query)?;
             }
         }
 
@@ -92,7 +92,7 @@ impl<'a> RecordedTrial<'a> {
             && !matches!(recorded.finding, Finding::Broken(_))
         {
             drop(recorded);
-            recorded = RecordedTrial::of_case(scenario, position, query)?;
+            recorded = RecordedTrial::for_case(scenario, position, query)?;
         }
 
         let criteria = query.criteria();
@@ -106,7 +106,7 @@ impl<'a> RecordedTrial<'a> {
         Ok(recorded)
     }
 
-    fn of_case(
+    fn for_case(
         scenario: &'a Scenario,
         position: usize,
         query: &WhyQuery,
@@ -172,7 +172,7 @@ impl<'a> RecordedTrial<'a> {
         };
         picks
             .iter()
-            .map(|&pick| Explanation::of(context, &self.history, pick))
+            .map(|&pick| Explanation::new(context, &self.history, pick))
             .collect()
     }
 
@@ -192,7 +192,7 @@ impl<'a> RecordedTrial<'a> {
         picks
             .iter()
             .cloned()
-            .map(|pick| FlowExplanation::of(evidence, pick))
+            .map(|pick| FlowExplanation::new(evidence, pick))
             .collect()
     }
 }

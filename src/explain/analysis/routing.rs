@@ -46,7 +46,7 @@ pub(crate) enum RedirectionReason {
 
 impl ServingLocation {
     /// Determines the serving location from the trace.
-    pub(super) fn of(read: &Record, read_id: RequestTrace, steps: &[Step]) -> ServingLocation {
+    pub(super) fn new(read: &Record, read_id: RequestTrace, steps: &[Step]) -> ServingLocation {
         let copy = steps.iter().find_map(|step| match step.what {
             StepKind::HedgeWon { trace_id, copy } if trace_id == read_id => Some(copy),
             _ => None,

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
@@ -19,7 +19,7 @@ pub struct ReadSelector {
     pub at: Option<Time>,
     /// Reads that started less than this later also match, because a trace may contain whole
     /// seconds only.
-    pub resolution: Span,
+    pub resolution: Duration,
     /// One typical read for each cause, instead of the most overdue one, a typical one and one for
     /// each other cause.
     pub each_cause: bool,
@@ -32,7 +32,8 @@ pub enum Reason {
     Worst,
     /// The read with the median age of staleness.
     Typical,
-    /// A read of one key that is typical in its age of staleness, and in when its value was fetched.
+    /// A read of one key that is typical in its age of staleness, and in when its value was
+    /// fetched.
     TypicalOfKey,
     /// The read with the median age of staleness among those with this cause.
     OfCause(Cause),
@@ -67,7 +68,7 @@ pub enum Selection {
 }
 
 /// The tolerance for a requested time, which covers the rounding of printed times.
-pub(super) const TIME_TOLERANCE: Span = Span::from_nanos(500_000);
+pub(super) const TIME_TOLERANCE: Duration = Duration::from_nanos(500_000);
 
 impl ReadSelector {
     fn selected(&self, record: usize, reason: Reason, among: &[StaleRecord]) -> SelectedRead {
@@ -91,14 +92,14 @@ impl ReadSelector {
     }
 
     /// How far from a time a read began; zero within the resolution after it.
-    fn distance(&self, read: &Record, time: Time) -> Span {
+    fn distance(&self, read: &Record, time: Time) -> Duration {
         if read.begun < time {
             return time.since(read.begun);
         }
 
         let later_by = read.begun.since(time);
         if later_by < self.resolution {
-            Span::ZERO
+            Duration::ZERO
         } else {
             later_by
         }
@@ -123,7 +124,7 @@ impl ReadSelector {
 /// A stale read of a history. The order is by age of staleness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct StaleRecord {
-    overdue: Span,
+    overdue: Duration,
     /// The position in the history.
     record: usize,
     weight: u64,
@@ -321,7 +322,7 @@ mod tests {
     use edgelag_sim::{RecordState, Staleness};
 
     fn at(millis: u64) -> Time {
-        Time::ZERO + Span::from_nanos(millis * 1_000_000)
+        Time::ZERO + Duration::from_nanos(millis * 1_000_000)
     }
 
     fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
@@ -401,7 +402,8 @@ mod tests {
         );
     }
 
-    /// The reads that are 5, 30 and 50 ms overdue weigh 100, 1 and 1; the other one lies in a margin.
+    /// The reads that are 5, 30 and 50 ms overdue weigh 100, 1 and 1; the other one lies in a
+    /// margin.
     #[test]
     fn the_typical_read_of_a_sample_is_the_median_by_weight_and_comes_first() {
         let sample = History {
@@ -432,7 +434,7 @@ mod tests {
         assert_eq!(picked(&at_time(310)), [(3, Reason::Nearest)]);
         assert_eq!(pick(&history(), &at_time(300)), Selection::Fresh(2));
         let in_period = ReadSelector {
-            resolution: Span::from_nanos(60_000_000),
+            resolution: Duration::from_nanos(60_000_000),
             ..at_time(250)
         };
         assert_eq!(pick(&history(), &in_period), Selection::Fresh(2));

@@ -1,7 +1,7 @@
 //! Explains one typical broken flow for the report page of a run. It takes little time compared
 //! with the run: it tests no fixes, and may repeat only the beginning of a trial.
 
-use edgelag_base::{FlowIx, Span, Time};
+use edgelag_base::{Duration, FlowIx, Time};
 use edgelag_experiment::CaseTrials;
 use edgelag_scenario::Scenario;
 use edgelag_sim::counters::FaultPeriod;
@@ -41,7 +41,7 @@ pub(crate) struct TypicalFlow {
 
 impl BreakingTrial {
     /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
-    pub(crate) fn of(outcome: &CaseTrials) -> Option<BreakingTrial> {
+    pub(crate) fn new(outcome: &CaseTrials) -> Option<BreakingTrial> {
         let has_merging = outcome
             .case
             .namespaces
@@ -79,7 +79,7 @@ impl BreakingTrial {
         // The beginning of a sampled trial may have no measured flows.
         let until = if part < 1.0 && case.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * part;
-            case.begins() + Span::from_nanos_f64(nanos)
+            case.begins() + Duration::from_nanos_f64(nanos)
         } else {
             Time::NEVER
         };
@@ -94,7 +94,7 @@ impl BreakingTrial {
             faults: &self.faults,
             until,
         };
-        let explanation = FlowExplanation::of(evidence, picks.into_iter().next()?);
+        let explanation = FlowExplanation::new(evidence, picks.into_iter().next()?);
 
         if until == Time::NEVER || is_complete(&explanation) {
             Some(TypicalFlow {

@@ -1,7 +1,7 @@
 //! Explains one typical stale read for the report page of a run. It takes little time compared with
 //! the run: it tests no fixes, and simulates one key until a write to it was visible everywhere.
 
-use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_experiment::CaseTrials;
 use edgelag_model::case::{Case, Population};
 use edgelag_scenario::Scenario;
@@ -59,7 +59,7 @@ impl StaleKey {
     /// Selects the key of the first sampled write that probably caused enough stale reads, or else
     /// of the write that caused most; `None` if no read is stale, or no write was followed until
     /// all locations served it.
-    pub fn of(outcome: &CaseTrials) -> Option<StaleKey> {
+    pub fn new(outcome: &CaseTrials) -> Option<StaleKey> {
         let case = outcome.case;
         let trial = outcome.trials.first()?;
 
@@ -187,7 +187,7 @@ impl StaleKey {
         let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
 
         let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
-        let span = Span::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
+        let span = Duration::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
         if span >= case.duration.since(case.warmup) {
             return Time::NEVER;
         }
@@ -223,7 +223,7 @@ impl StaleKey {
         let single_case = scenario.single_case(position);
         Some(Explanation {
             pick,
-            facts: ReadHistory::of(case, &single_case, history, read, steps),
+            facts: ReadHistory::new(case, &single_case, history, read, steps),
             elsewhere: Vec::new(),
         })
     }

@@ -1,6 +1,6 @@
 //! Follows the value that a read returned back through the caches to the replicas.
 
-use edgelag_base::{LocationIx, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Message;
@@ -82,7 +82,7 @@ pub(super) struct ServedValue {
 }
 
 impl ValuePath {
-    pub(super) fn of(
+    pub(super) fn new(
         namespace: &Namespace,
         served: &ServingLocation,
         mut value: ServedValue,
@@ -156,7 +156,7 @@ impl ValuePath {
                 if value.source == AnswerSource::Revalidating
                     && let Some(begun) = find_start(steps, value.request)
                 {
-                    let before = begun.earlier_by(Span::from_nanos(1));
+                    let before = begun.earlier_by(Duration::from_nanos(1));
                     entry = find_entry(steps, value.snapshot, before, is_this_cache).or(entry);
                 }
                 self.set_entry(first, entry);

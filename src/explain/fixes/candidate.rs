@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use itertools::Itertools;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_scenario::Scale;
 
 /// A change of a scenario.
@@ -41,15 +41,15 @@ pub struct TimedFix {
     /// Whether the shortest time that passes is sought, as for a wait. Otherwise the longest is.
     pub minimize: bool,
     /// A time that probably helps; within `range`.
-    pub guess: Span,
+    pub guess: Duration,
     /// The times that make sense.
-    pub range: RangeInclusive<Span>,
-    apply: Rc<dyn Fn(Span) -> Fix>,
+    pub range: RangeInclusive<Duration>,
+    apply: Rc<dyn Fn(Duration) -> Fix>,
 }
 
 impl TimedFix {
     /// The fix with this time.
-    pub fn at(&self, time: Span) -> Fix {
+    pub fn at(&self, time: Duration) -> Fix {
         (self.apply)(time)
     }
 }
@@ -66,14 +66,14 @@ pub enum Change {
 impl Change {
     /// A time below `current`, and at least `minimum`; `None` if there is none.
     pub(super) fn shorter(
-        current: Span,
-        minimum: Span,
-        apply: impl Fn(Span) -> Fix + 'static,
+        current: Duration,
+        minimum: Duration,
+        apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Option<Change> {
         /// Shorter intervals and TTLs help little more, and take long to simulate.
-        const SHORT: Span = Span::from_nanos(100_000_000);
+        const SHORT: Duration = Duration::from_nanos(100_000_000);
 
-        let part = |divisor| rounded(Span::from_nanos(current.as_nanos() / divisor));
+        let part = |divisor| rounded(Duration::from_nanos(current.as_nanos() / divisor));
         let shortest = part(100).min(SHORT).max(minimum);
         (shortest < current).then(|| {
             Change::Timed(TimedFix {
@@ -87,12 +87,12 @@ impl Change {
 
     /// A time above `current`, probably by `margin`, and by at most `reach`.
     pub(super) fn longer(
-        current: Span,
-        margin: Span,
-        reach: Span,
-        apply: impl Fn(Span) -> Fix + 'static,
+        current: Duration,
+        margin: Duration,
+        reach: Duration,
+        apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Change {
-        const SHORTEST: Span = Span::from_nanos(1_000_000);
+        const SHORTEST: Duration = Duration::from_nanos(1_000_000);
 
         let guess = rounded(current + margin).max(current);
         Change::Timed(TimedFix {
@@ -137,20 +137,20 @@ impl From<Change> for Candidate {
 }
 
 /// A time as a setting has it, such as `4.8s`.
-pub(super) fn written(time: Span) -> String {
+pub(super) fn written(time: Duration) -> String {
     Scale::Duration.write_near(time.as_secs_f64(), 1.0)
 }
 
 /// A time as a name has it, such as `4.8 s`. It is never rounded further than its setting.
-pub(super) fn spoken(time: Span) -> String {
+pub(super) fn spoken(time: Duration) -> String {
     let mut text = written(time);
     text.insert(text.trim_end_matches(char::is_alphabetic).len(), ' ');
     text
 }
 
 /// A time with two significant digits.
-fn rounded(time: Span) -> Span {
+fn rounded(time: Duration) -> Duration {
     let nanos = time.as_nanos();
     let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(1));
-    Span::from_nanos(nanos / step * step)
+    Duration::from_nanos(nanos / step * step)
 }

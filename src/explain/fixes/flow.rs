@@ -7,7 +7,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 use toml::{Table, Value};
 
-use edgelag_base::{FlowIx, Span};
+use edgelag_base::{Duration, FlowIx};
 use edgelag_model::case::{Break, Case, Flow, FlowStep};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::quoted;
@@ -20,10 +20,10 @@ use crate::analysis::TrialContext;
 /// The retries that are proposed. Their waits double.
 const RETRIES: u8 = 3;
 /// The default of `retries.longest`.
-const LONGEST_BACKOFF: Span = Span::from_nanos(20_000_000_000);
+const LONGEST_BACKOFF: Duration = Duration::from_nanos(20_000_000_000);
 
 /// The least time by which a guess lengthens a wait.
-const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
 
 /// The causes that waiting can remove.
 const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::ReadYourWrites];
@@ -52,11 +52,11 @@ pub(super) fn candidates(
         combinations = failing.combinations();
     }
     if failing.has(&[Break::TooNew]) {
-        changes.extend(failing.keep(Span::ZERO));
+        changes.extend(failing.keep(Duration::ZERO));
     }
     changes.extend(failing.changes_of_namespaces());
-    // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a cache
-    // only after a whole TTL.
+    // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a
+    // cache only after a whole TTL.
     if failing.has(&TOO_EARLY) || failing.has(&[Break::Error]) {
         changes.push(failing.retries());
     }
@@ -88,14 +88,19 @@ impl FailingFlow<'_> {
     }
 
     /// A wait that outlasts the old values that most flows have met.
-    fn ample_wait(&self) -> Span {
+    fn ample_wait(&self) -> Duration {
         let ages = self.failures.iter().filter_map(|it| it.last().overdue());
         let ages = ages.sorted().collect_vec();
         let age = ages.get(ages.len() * 9 / 10).copied().unwrap_or_default();
         (age + age).max(MIN_MARGIN)
     }
 
-    fn longer(&self, current: Span, margin: Span, apply: impl Fn(Span) -> Fix + 'static) -> Change {
+    fn longer(
+        &self,
+        current: Duration,
+        margin: Duration,
+        apply: impl Fn(Duration) -> Fix + 'static,
+    ) -> Change {
         Change::longer(current, margin, self.case().simulated_span(), apply)
     }
 
@@ -122,7 +127,7 @@ impl FailingFlow<'_> {
             self.case()
                 .flows
                 .iter()
-                .filter_map(move |it| WritePair::of(it, read))
+                .filter_map(move |it| WritePair::new(it, read))
         })
     }
 
@@ -215,8 +220,8 @@ impl FailingFlow<'_> {
             .filter(|&it| self.fails_at(it, &TOO_EARLY) || self.fails_at(it, &[Break::Error]));
         let keys: Vec<_> = steps.map(|it| step_key(self.flow, it, "retries")).collect();
 
-        self.longer(Span::ZERO, self.ample_wait().half(), move |backoff| {
-            let last = Span::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
+        self.longer(Duration::ZERO, self.ample_wait().half(), move |backoff| {
+            let last = Duration::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
             let longest = if last > LONGEST_BACKOFF {
                 format!(", longest = \"{}\"", written(last))
             } else {
@@ -236,7 +241,7 @@ impl FailingFlow<'_> {
 
     /// Only for reads that require one version: `keep` would make the others require more. `delay`
     /// is the wait that another change adds.
-    fn keep(&self, delay: Span) -> Option<Change> {
+    fn keep(&self, delay: Duration) -> Option<Change> {
         let reads = || dependent_reads(self.flow).filter(|read| read.keep.is_some());
         let current = reads().filter_map(|read| read.keep).max()?;
         let keys: Vec<_> = reads()
@@ -274,7 +279,7 @@ impl FailingFlow<'_> {
                 1 => String::new(),
                 _ => format!(" for {}", namespaces[index].name),
             };
-            let symptom = Symptom::of_namespace(self.history, index);
+            let symptom = Symptom::for_namespace(self.history, index);
             let of_namespace = namespace::changes(self.context, self.history, symptom);
             changes.extend(
                 of_namespace
@@ -295,7 +300,7 @@ struct DependentRead<'f> {
     /// The step whose version it requires.
     earlier: &'f FlowStep,
     /// `None` if a newer version will do.
-    keep: Option<Span>,
+    keep: Option<Duration>,
     is_by_version: bool,
 }
 
@@ -324,7 +329,7 @@ struct WritePair<'f> {
 
 impl<'f> WritePair<'f> {
     /// `None` unless the read depends on another key, and `writer` writes both.
-    fn of(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
+    fn new(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
         let pair = WritePair {
             writer,
             needed: writer.step_that_writes(read.step.key)?,
@@ -362,9 +367,9 @@ fn key_name<'a>(case: &'a Case, step: &'a FlowStep) -> &'a str {
     name.unwrap_or(&case.namespaces[step.namespace].name)
 }
 
-fn mean_wait(step: &FlowStep) -> Span {
+fn mean_wait(step: &FlowStep) -> Duration {
     match &step.after {
-        Some(after) => Span::from_nanos_f64(after.clamped_mean(Span::MAX)),
-        None => Span::ZERO,
+        Some(after) => Duration::from_nanos_f64(after.clamped_mean(Duration::MAX)),
+        None => Duration::ZERO,
     }
 }

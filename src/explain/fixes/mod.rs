@@ -24,10 +24,10 @@ pub struct FixPlan {
 impl FixPlan {
     /// The fixes for the namespace of a stale read. `history` is that of its whole trial.
     pub fn for_read(context: &TrialContext, history: &History, read: &Explanation) -> FixPlan {
-        let symptom = Symptom::of_read(&read.facts);
+        let symptom = Symptom::from_read(&read.facts);
         let changes = namespace::changes(context, history, symptom);
         FixPlan {
-            target: Target::of_read(context.case, &read.facts),
+            target: Target::for_read(context.case, &read.facts),
             candidates: changes.into_iter().map(Candidate::from).collect(),
         }
     }
@@ -35,7 +35,7 @@ impl FixPlan {
     /// The fixes for a flow. `history` is that of a whole trial in which it fails.
     pub(crate) fn for_flow(context: &TrialContext, history: &History, flow: FlowIx) -> FixPlan {
         FixPlan {
-            target: Target::of_flow(context.case, flow),
+            target: Target::for_flow(context.case, flow),
             candidates: flow::candidates(context, history, flow),
         }
     }

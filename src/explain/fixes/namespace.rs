@@ -1,6 +1,6 @@
 //! The fixes for the stale reads of a namespace.
 
-use edgelag_base::{NamespaceIx, Probability, Span};
+use edgelag_base::{Duration, NamespaceIx, Probability};
 use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
 use edgelag_model::case::{Adjustable, Namespace};
 use edgelag_model::faults::FaultEffect;
@@ -16,11 +16,11 @@ use super::candidate::{Change, Fix, spoken, written};
 use crate::analysis::{ReadHistory, TrialContext};
 use Owner::{Application, Customer, Vendor};
 
-const SECOND: Span = Span::from_nanos(1_000_000_000);
+const SECOND: Duration = Duration::from_nanos(1_000_000_000);
 
 /// A second purge has to come after a lagging replica has received the write. Lags of up to a few
 /// seconds are usual.
-const AFTER_LAG: Span = Span::from_nanos(5_000_000_000);
+const AFTER_LAG: Duration = Duration::from_nanos(5_000_000_000);
 
 /// A stale read, as far as it decides which fixes are worth a test.
 #[derive(Clone, Copy)]
@@ -28,11 +28,11 @@ pub(super) struct Symptom {
     namespace: NamespaceIx,
     /// `None` without a stale read.
     cause: Option<Cause>,
-    overdue: Span,
+    overdue: Duration,
 }
 
 impl Symptom {
-    pub(super) fn of_read(read: &ReadHistory) -> Symptom {
+    pub(super) fn from_read(read: &ReadHistory) -> Symptom {
         Symptom {
             namespace: read.read.namespace,
             cause: Some(read.cause),
@@ -41,7 +41,7 @@ impl Symptom {
     }
 
     /// That of the most overdue read of a namespace.
-    pub(super) fn of_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
+    pub(super) fn for_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
         let reads = history
             .records
             .iter()
@@ -149,12 +149,18 @@ impl<'a> ChangeList<'a> {
     }
 
     /// Adds a shorter time at full keys. Its name is `name` and the time.
-    fn add_shorter(&mut self, owner: Owner, name: &'static str, keys: Vec<String>, current: Span) {
+    fn add_shorter(
+        &mut self,
+        owner: Owner,
+        name: &'static str,
+        keys: Vec<String>,
+        current: Duration,
+    ) {
         let apply = move |time| {
             let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
             Fix::new(format!("{name} {}", spoken(time)), settings.collect())
         };
-        if let Some(change) = Change::shorter(current, Span::ZERO, apply) {
+        if let Some(change) = Change::shorter(current, Duration::ZERO, apply) {
             self.push(owner, change);
         }
     }
@@ -222,7 +228,7 @@ impl<'a> ChangeList<'a> {
         }
 
         let times = keys.iter().filter_map(|key| self.scenario.read(key));
-        let current = times.max().unwrap_or(Span::ZERO);
+        let current = times.max().unwrap_or(Duration::ZERO);
         let margin = (self.read.overdue + self.read.overdue).max(SECOND);
         let change = Change::longer(current, margin, case.simulated_span(), move |time| {
             let settings = keys.iter().map(|key| format!("{key}={}", written(time)));
@@ -265,9 +271,9 @@ struct CacheTier {
 
 impl CacheTier {
     /// The time for which its purges are collected; zero without purges.
-    fn purge_batch(&self) -> Span {
+    fn purge_batch(&self) -> Duration {
         let purge = self.rules.purge.as_ref();
-        purge.map_or(Span::ZERO, |purge| purge.batch)
+        purge.map_or(Duration::ZERO, |purge| purge.batch)
     }
 
     fn below(&self, key: &str) -> String {
@@ -276,14 +282,14 @@ impl CacheTier {
 
     /// The settings for a shorter TTL. A refresh before expiry that no longer fits keeps its share
     /// of the TTL, and "not found" is kept no longer than a value.
-    fn with_ttl(&self, ttl: Span) -> Vec<String> {
+    fn with_ttl(&self, ttl: Duration) -> Vec<String> {
         let mut settings = vec![self.below(&format!("ttl={}", written(ttl)))];
 
         let refresh_ahead = self.rules.refresh_ahead;
-        if refresh_ahead > Span::ZERO && refresh_ahead >= ttl {
+        if refresh_ahead > Duration::ZERO && refresh_ahead >= ttl {
             let share =
                 refresh_ahead.as_secs_f64() / self.rules.lifetimes().mean_fresh.as_secs_f64();
-            let scaled = Span::from_nanos_f64(share * ttl.as_nanos() as f64);
+            let scaled = Duration::from_nanos_f64(share * ttl.as_nanos() as f64);
             settings.push(self.below(&format!("refresh_ahead={}", written(scaled))));
         }
 
@@ -379,7 +385,11 @@ impl ChangeList<'_> {
         });
 
         // An edge that is purged before the upper tier fetches the old value again.
-        let is_batched = |it: &TierSpec| it.purge.as_ref().is_some_and(|it| it.batch > Span::ZERO);
+        let is_batched = |it: &TierSpec| {
+            it.purge
+                .as_ref()
+                .is_some_and(|it| it.batch > Duration::ZERO)
+        };
         let longest = self.tiers().iter().map(CacheTier::purge_batch).max();
         let keys = self.in_tiers("purge.batch", is_batched);
         self.add_shorter(
@@ -391,23 +401,23 @@ impl ChangeList<'_> {
     }
 
     /// A second purge helps once nothing behind the cache has the old value any more.
-    fn delay_of_second_purge(&self) -> Span {
+    fn delay_of_second_purge(&self) -> Duration {
         let behind = self.tiers().into_iter().skip(1);
         let unpurged = behind.filter(|tier| tier.rules.purge.is_none());
         let longest_ttl = unpurged.map(|tier| tier.rules.lifetimes().max_fresh).max();
-        if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Span::MAX) {
+        if let Some(ttl) = longest_ttl.filter(|&ttl| ttl < Duration::MAX) {
             return ttl + SECOND;
         }
 
         let upper_batch = self
             .tier(Tier::Upper)
-            .map_or(Span::ZERO, |it| it.purge_batch());
+            .map_or(Duration::ZERO, |it| it.purge_batch());
         let may_lag = self.namespace.placement.count() > 1;
         upper_batch + if may_lag { AFTER_LAG } else { SECOND }
     }
 
     fn add_ttls(&mut self) {
-        self.add_ttl(Application, "local TTL", &[Tier::Local], Span::ZERO);
+        self.add_ttl(Application, "local TTL", &[Tier::Local], Duration::ZERO);
 
         // The TTLs in the rows of a trace replace those of the scenario.
         let clients = self.context.case.clients(self.read.namespace);
@@ -429,7 +439,7 @@ impl ChangeList<'_> {
             );
         } else {
             self.add_ttl(Customer(Adjustable::Ttl), "TTL", &[Tier::Edge], minimum);
-            self.add_ttl(caching, "upper TTL", &[Tier::Upper], Span::ZERO);
+            self.add_ttl(caching, "upper TTL", &[Tier::Upper], Duration::ZERO);
         }
 
         // Elsewhere, to do without caches is too obvious to be worth a test.
@@ -452,7 +462,7 @@ impl ChangeList<'_> {
     }
 
     /// Shortens the TTL of the first of these tiers, and those of the others to the same time.
-    fn add_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier], minimum: Span) {
+    fn add_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier], minimum: Duration) {
         let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&it| self.tier(it)).collect();
         let Some(first) = tiers.first() else { return };
         let current = self.ttl_to_shorten(&first.rules);
@@ -470,8 +480,8 @@ impl ChangeList<'_> {
     }
 
     /// The TTL of a tier. If it has none, the time that serves as a scale for one.
-    fn ttl_to_shorten(&self, rules: &TierSpec) -> Span {
-        if rules.lifetimes().mean_fresh < Span::MAX {
+    fn ttl_to_shorten(&self, rules: &TierSpec) -> Duration {
+        if rules.lifetimes().mean_fresh < Duration::MAX {
             return rules.lifetimes().mean_fresh;
         }
         let simulated = self.context.case.simulated_span();
@@ -484,8 +494,8 @@ impl ChangeList<'_> {
     fn add_bypass(&mut self) {
         let mut settings = Vec::new();
         for tier in self.tiers() {
-            settings.extend(tier.with_ttl(Span::ZERO));
-            if tier.rules.stale_while_revalidate > Span::ZERO {
+            settings.extend(tier.with_ttl(Duration::ZERO));
+            if tier.rules.stale_while_revalidate > Duration::ZERO {
                 settings.push(tier.below("stale_while_revalidate=0s"));
             }
             // A read that joins an earlier fetch can still get an old value.
@@ -516,13 +526,13 @@ impl ChangeList<'_> {
             Cause::Revalidating,
             "no stale-while-revalidate",
             "stale_while_revalidate=0s",
-            |it| it.stale_while_revalidate > Span::ZERO,
+            |it| it.stale_while_revalidate > Duration::ZERO,
         );
         switch_off(
             Cause::StaleIfError,
             "no stale-if-error",
             "stale_if_error=0s",
-            |it| it.stale_if_error > Span::ZERO,
+            |it| it.stale_if_error > Duration::ZERO,
         );
         switch_off(
             Cause::NegativeEntry,
@@ -668,7 +678,7 @@ impl ChangeList<'_> {
         if self.causes.contains(&Cause::Promotion)
             && faults.any(|(_, fault)| matches!(fault.effect, FaultEffect::Link { .. }))
             && let Some(promote_after) =
-                self.value_at::<Span>("replication.primary-backup.promote_after")
+                self.value_at::<Duration>("replication.primary-backup.promote_after")
         {
             let key = "replication.primary-backup.fence_after";
             let current = self

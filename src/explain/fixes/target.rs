@@ -10,8 +10,8 @@ use crate::analysis::ReadHistory;
 pub struct Target(Selection);
 
 impl Target {
-    pub(super) fn of_read(case: &Case, read: &ReadHistory) -> Target {
-        let selection = Selection::of(if read.cause.is_loss() {
+    pub(super) fn for_read(case: &Case, read: &ReadHistory) -> Target {
+        let selection = Selection::new(if read.cause.is_loss() {
             Figure::LostWrites
         } else {
             Figure::StaleRate
@@ -25,8 +25,8 @@ impl Target {
         )
     }
 
-    pub(super) fn of_flow(case: &Case, flow: FlowIx) -> Target {
-        let selection = Selection::of(Figure::FlowFailures);
+    pub(super) fn for_flow(case: &Case, flow: FlowIx) -> Target {
+        let selection = Selection::new(Figure::FlowFailures);
         if case.flows.len() == 1 {
             return Target::new(case, selection);
         }

@@ -1,6 +1,6 @@
 //! Names of the keys and steps of a broken flow, as they appear in sentences.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Break, Case, Flow, FlowStep};
 use edgelag_sim::Record;
 
@@ -14,7 +14,7 @@ pub(super) struct FlowContext<'a> {
 }
 
 impl<'a> FlowContext<'a> {
-    pub(super) const fn of(case: &'a Case, facts: &'a FlowExplanation) -> FlowContext<'a> {
+    pub(super) const fn new(case: &'a Case, facts: &'a FlowExplanation) -> FlowContext<'a> {
         FlowContext { case, facts }
     }
 
@@ -28,10 +28,10 @@ impl<'a> FlowContext<'a> {
     }
 
     /// For how long the last step can still have a version that was replaced.
-    pub(super) fn keep(&self) -> Span {
+    pub(super) fn keep(&self) -> Duration {
         let requirement = self.spec().steps[self.facts.last.step].requirement;
         let keep = requirement.and_then(|requirement| requirement.keep);
-        keep.unwrap_or(Span::ZERO)
+        keep.unwrap_or(Duration::ZERO)
     }
 
     /// When a cache fetched too new a version, if that was before the last step began.
@@ -39,7 +39,7 @@ impl<'a> FlowContext<'a> {
         let last = &self.facts.last;
         let age = self.facts.flow().keep_needed?;
         let fetched = last.write?.committed + age;
-        if age > Span::ZERO && fetched < last.operation.begun {
+        if age > Duration::ZERO && fetched < last.operation.begun {
             Some(fetched)
         } else {
             None

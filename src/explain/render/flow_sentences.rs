@@ -1,6 +1,6 @@
 //! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::Break;
 use edgelag_model::workload::OpKind;
 
@@ -245,15 +245,15 @@ fn removed(context: &FlowContext, earlier: usize) -> String {
 
 fn what_is_kept(context: &FlowContext) -> String {
     match context.keep() {
-        Span::ZERO => "old versions are not kept".to_owned(),
+        Duration::ZERO => "old versions are not kept".to_owned(),
         keep => format!("old versions are kept for only {}", format_duration(keep)),
     }
 }
 
 /// `age` is the time for which the required version had been replaced when the store was read.
-fn no_longer_kept(context: &FlowContext, age: Span) -> String {
+fn no_longer_kept(context: &FlowContext, age: Duration) -> String {
     let kept = what_is_kept(context);
-    if context.facts.last.write.is_none() || age == Span::ZERO {
+    if context.facts.last.write.is_none() || age == Duration::ZERO {
         return format!("That version was just being replaced, and {kept}.");
     }
 
@@ -290,7 +290,7 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
         version_name(&step.numbers, write.record.version()),
         format_duration(step.operation.begun.since(write.committed))
     )];
-    let read = ReadContext::of(context.case, stale);
+    let read = ReadContext::new(context.case, stale);
     sentences.extend(way_of_the_old_value(&read, Vec::new()));
     sentences.extend(cache_answer_sentence(&read));
     sentences

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use edgelag_base::{Failure, Span, Time};
+use edgelag_base::{Duration, Failure, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{HypotheticalRead, Record};
@@ -37,7 +37,7 @@ pub(super) fn json(why: &Why) -> String {
 }
 
 fn flow_entry(why: &Why, explained: &FlowExplanation) -> Value {
-    let context = FlowContext::of(why.trial_context.case, explained);
+    let context = FlowContext::new(why.trial_context.case, explained);
     let flow = explained.flow();
     let story = why.flow_story(explained);
 
@@ -61,7 +61,7 @@ fn flow_entry(why: &Why, explained: &FlowExplanation) -> Value {
         "among": explained.pick.among,
         "steps": steps,
         "held_against_step": explained.earlier.as_ref().map(|earlier| earlier.step + 1),
-        "keep_needed_ns": flow.keep_needed.map(Span::as_nanos),
+        "keep_needed_ns": flow.keep_needed.map(Duration::as_nanos),
         "heading": story.heading,
         "sentences": story.sentences,
     })
@@ -90,7 +90,7 @@ fn write_entry(context: &FlowContext, step: &StepFacts) -> Option<Value> {
 }
 
 fn read_entry(case: &Case, read: &Explanation) -> Value {
-    let context = ReadContext::of(case, &read.facts);
+    let context = ReadContext::new(case, &read.facts);
     let ReadHistory {
         read: record,
         served,

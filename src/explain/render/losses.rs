@@ -22,7 +22,7 @@ pub(super) struct Promotion {
 /// For a missed write that replicas discard.
 pub(super) fn wrong_clock(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
-    let older = facts.numbers.outranking(facts.missed.record.version())?;
+    let older = facts.numbers.superseding(facts.missed.record.version())?;
     Some(format!(
         "Version {older} had committed before this write began, but a wrong clock had given it the \
          later time stamp. So replicas discard version {}.",

@@ -1,5 +1,5 @@
-//! Words and draws what `why` found: the story of each stale read or failed flow with its chart, and
-//! the tested fixes.
+//! Words and draws what `why` found: the story of each stale read or failed flow with its chart,
+//! and the tested fixes.
 
 mod caches;
 mod chart;
@@ -58,7 +58,7 @@ pub struct Story {
 impl Why<'_> {
     /// The story of a read of the trial.
     pub fn story(&self, read: &Explanation) -> Story {
-        let context = ReadContext::of(self.trial_context.case, &read.facts);
+        let context = ReadContext::new(self.trial_context.case, &read.facts);
         Story {
             heading: heading::heading(&context, read.pick),
             sentences: sentences::sentences(&context, &read.elsewhere),
@@ -72,7 +72,7 @@ impl Why<'_> {
 
     /// `number` counts the explained reads from 1.
     fn chart(&self, read: &Explanation, number: usize) -> Chart {
-        let context = ReadContext::of(self.trial_context.case, &read.facts);
+        let context = ReadContext::new(self.trial_context.case, &read.facts);
         let subtitle = format!(
             "The read in {} at {}, key {}{}, to scale",
             city(&context.case.locations[read.facts.read.location]),
@@ -85,7 +85,7 @@ impl Why<'_> {
 
     /// The story of a flow of the trial.
     pub fn flow_story(&self, flow: &FlowExplanation) -> Story {
-        let context = FlowContext::of(self.trial_context.case, flow);
+        let context = FlowContext::new(self.trial_context.case, flow);
         Story {
             heading: flow_sentences::heading(&context),
             sentences: flow_sentences::sentences(&context),
@@ -94,7 +94,7 @@ impl Why<'_> {
 
     /// `number` counts the explained flows from 1.
     fn flow_chart(&self, flow: &FlowExplanation, number: usize) -> Chart {
-        let context = FlowContext::of(self.trial_context.case, flow);
+        let context = FlowContext::new(self.trial_context.case, flow);
         let subtitle = format!(
             "The flow of {} at {}, to scale",
             context.spec().name,

@@ -1,6 +1,6 @@
 //! Names, versions and times as they appear in sentences.
 
-use edgelag_base::{LocationIx, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_report::text::format::seconds;
 use edgelag_scenario::text::escape;
@@ -19,7 +19,7 @@ pub(super) struct ReadContext<'a> {
 }
 
 impl<'a> ReadContext<'a> {
-    pub(super) const fn of(case: &'a Case, facts: &'a ReadHistory) -> ReadContext<'a> {
+    pub(super) const fn new(case: &'a Case, facts: &'a ReadHistory) -> ReadContext<'a> {
         ReadContext { case, facts }
     }
 
@@ -149,7 +149,7 @@ pub(super) fn format_time(time: Time) -> String {
 }
 
 /// A duration with three significant digits.
-pub(super) fn format_duration(span: Span) -> String {
+pub(super) fn format_duration(span: Duration) -> String {
     seconds(span.as_secs_f64())
 }
 

@@ -22,8 +22,8 @@ impl TypicalStory {
     /// Looks for a story in the trials of one case.
     pub fn from_trials(trials: &CaseTrials) -> TypicalStory {
         TypicalStory {
-            stale_key: StaleKey::of(trials),
-            breaking_trial: BreakingTrial::of(trials),
+            stale_key: StaleKey::new(trials),
+            breaking_trial: BreakingTrial::new(trials),
         }
     }
 
@@ -69,7 +69,7 @@ impl TypicalStory {
 /// The chart of a typical stale read, for the page of a run.
 fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
     let case = &scenario.cases[read.case];
-    let context = ReadContext::of(case, &read.explanation.facts);
+    let context = ReadContext::new(case, &read.explanation.facts);
     let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
     if case.sample.is_some() {
         subtitle += ", without the load of other keys";
@@ -80,7 +80,7 @@ fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
 /// The chart of a typical broken flow, for the page of a run.
 fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
     let case = &scenario.cases[flow.case];
-    let context = FlowContext::of(case, &flow.explanation);
+    let context = FlowContext::new(case, &flow.explanation);
     let subtitle = format!(
         "One typical \"{}\" flow that breaks, to scale",
         context.spec().name

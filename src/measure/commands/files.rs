@@ -63,7 +63,7 @@ fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
 }
 
 fn open_unpacked(path: &Path) -> io::Result<TraceText> {
-    TraceText::of(Box::new(input::open(path)?))
+    TraceText::new(Box::new(input::open(path)?))
 }
 
 fn unpack(path: &Path) -> io::Result<Vec<u8>> {

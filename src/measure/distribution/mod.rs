@@ -57,9 +57,9 @@ enum Bucket {
 
 impl Distribution {
     /// `None` without any sample.
-    pub(crate) fn of_samples(samples: impl IntoIterator<Item = f64>) -> Option<Distribution> {
+    pub(crate) fn from_samples(samples: impl IntoIterator<Item = f64>) -> Option<Distribution> {
         let once = |value| Frequency { value, count: 1.0 };
-        Distribution::of_frequencies(samples.into_iter().map(once).collect())
+        Distribution::for_frequencies(samples.into_iter().map(once).collect())
     }
 
     /// Of values that occur a whole number of times, in any order; `None` without any.
@@ -67,7 +67,7 @@ impl Distribution {
     /// Each sample stands in the middle of its share. So the curve is flat over equal samples, and
     /// has the mean of the samples however far apart they are. Across a gap it jumps, because a
     /// line would invent values between two modes.
-    pub(crate) fn of_frequencies(mut samples: Vec<Frequency>) -> Option<Distribution> {
+    pub(crate) fn for_frequencies(mut samples: Vec<Frequency>) -> Option<Distribution> {
         samples.retain(|sample| sample.count > 0.0);
         samples.sort_by(|a, b| a.value.total_cmp(&b.value));
         let least = samples.first()?.value;
@@ -105,7 +105,7 @@ impl Distribution {
 
     /// Of buckets in ascending order, each with its own count. The last bound may be infinite.
     /// `None` without a sample, or without a finite bound.
-    pub(crate) fn of_buckets(buckets: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
+    pub(crate) fn from_buckets(buckets: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
         let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
         let finite = &buckets[..buckets.partition_point(|bucket| bucket.value.is_finite())];
         let highest_bound = finite.last()?.value;
@@ -143,7 +143,7 @@ impl Distribution {
     }
 
     /// Of ascending values, each with the number of samples up to there; `None` without any.
-    pub(crate) fn of_cumulative(rows: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
+    pub(crate) fn for_cumulative(rows: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
         let least = rows.first()?.value;
         let total = rows.last()?.count;
         if total <= 0.0 {
@@ -163,13 +163,13 @@ impl Distribution {
     }
 
     /// Of percentiles in any order, or of the mean alone; `None` without either.
-    pub(crate) fn of_percentiles(
+    pub(crate) fn for_percentiles(
         mut given: Vec<Quantile>,
         mean: Option<f64>,
         count: Option<f64>,
     ) -> Option<Distribution> {
         if given.is_empty() {
-            return Some(Distribution::of_summary(0.0, mean?, count));
+            return Some(Distribution::for_summary(0.0, mean?, count));
         }
 
         given.sort_by(|a, b| a.share.total_cmp(&b.share));
@@ -182,7 +182,7 @@ impl Distribution {
     }
 
     /// Of the lowest value and the mean. The lowest value is 0 if the file does not have it.
-    pub(crate) fn of_summary(least: f64, mean: f64, count: Option<f64>) -> Distribution {
+    pub(crate) fn for_summary(least: f64, mean: f64, count: Option<f64>) -> Distribution {
         Distribution {
             curve: vec![Quantile::new(0.0, least.min(mean))],
             source: Source::Summary,

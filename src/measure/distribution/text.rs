@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_base::dist::Percentiles;
 use edgelag_base::words::{pluralize, quoted};
 
@@ -24,7 +24,7 @@ impl Unit {
     /// The value as scenarios write it.
     pub(crate) fn format(self, value: f64) -> String {
         match self {
-            Unit::Nanoseconds => Span::from_nanos_f64(value).format_rounded(4),
+            Unit::Nanoseconds => Duration::from_nanos_f64(value).format_rounded(4),
             Unit::Bytes => format!("{value:.0}B"),
         }
     }

@@ -36,7 +36,7 @@ fn read(input: &Input) -> Reading {
             cache: own_fields
                 .iter()
                 .find_map(|field| CacheStatus::named(field.value)),
-            ..Request::new(line.at, operation, Outcome::of_status(line.status))
+            ..Request::new(line.at, operation, Outcome::from_status(line.status))
         });
         Ok(())
     });

@@ -63,7 +63,7 @@ fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>,
 
 fn outcome_of(status: u32) -> Result<Outcome, Skip> {
     match u16::try_from(status) {
-        Ok(status) => Ok(Outcome::of_status(status)),
+        Ok(status) => Ok(Outcome::from_status(status)),
         Err(_) => Err(Skip::invalid(&status.to_string(), "a status")),
     }
 }

@@ -85,7 +85,7 @@ impl<'l> Line<'l> {
             bytes: given(self.sc_bytes).map(amount).transpose()?,
             time: time.transpose()?,
             cache: self.x_edge_result_type.and_then(CacheStatus::named),
-            ..Request::new(at, operation, Outcome::of_status(self.sc_status))
+            ..Request::new(at, operation, Outcome::from_status(self.sc_status))
         })
     }
 }

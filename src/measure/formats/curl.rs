@@ -151,7 +151,7 @@ fn summarize(input: &Input, transfers: &[Transfer]) -> Measured {
     for transfer in transfers {
         let outcome = transfer
             .status
-            .map_or(Outcome::Answered, Outcome::of_status);
+            .map_or(Outcome::Answered, Outcome::from_status);
         outcomes.add(outcome, 1.0);
         let Some(round_trip) = transfer.round_trip().filter(|&time| time <= MAX_ROUND_TRIP) else {
             unusable += 1;
@@ -175,11 +175,11 @@ fn summarize(input: &Input, transfers: &[Transfer]) -> Measured {
         ));
     }
     for (server, times) in round_trips {
-        measured.add_round_trips(input.path.ends(server), Distribution::of_samples(times));
+        measured.add_round_trips(input.path.ends(server), Distribution::from_samples(times));
     }
 
     let all = Group::anywhere(Operation::Any);
-    let service_times = Distribution::of_samples(service_times);
+    let service_times = Distribution::from_samples(service_times);
     measured.add_times(TimeKind::Service, all.clone(), service_times);
     OutcomeCounts::report(&[(all, outcomes)].into(), &mut measured, input.purpose);
     measured

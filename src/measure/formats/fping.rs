@@ -85,7 +85,7 @@ impl Summary {
         if received > 0.0 {
             let (_, values) = text.split_once("min/avg/max = ").ok_or_else(incomplete)?;
             let (least, mean, _) = values.split('/').collect_tuple().ok_or_else(incomplete)?;
-            times = Some(Distribution::of_summary(
+            times = Some(Distribution::for_summary(
                 duration(least, MILLISECOND)?,
                 duration(mean, MILLISECOND)?,
                 Some(received),

@@ -35,7 +35,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         let at = duration(line.offset, SECOND)? / SECOND;
         let outcome = line
             .status_code
-            .map_or(Outcome::Answered, Outcome::of_status);
+            .map_or(Outcome::Answered, Outcome::from_status);
 
         requests.add(Request {
             time: Some(duration(line.response_time, SECOND)?),

@@ -144,7 +144,7 @@ impl Sample<'_> {
         let by_status = match self.status {
             None => Outcome::Answered,
             Some(text) => {
-                Outcome::of_status(text.parse().map_err(|_| Skip::invalid(text, "a status"))?)
+                Outcome::from_status(text.parse().map_err(|_| Skip::invalid(text, "a status"))?)
             }
         };
 

@@ -70,7 +70,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     let mut measured = Measured::default();
     for pair in pairs {
-        let times = Distribution::of_percentiles(pair.percentiles, None, None);
+        let times = Distribution::for_percentiles(pair.percentiles, None, None);
         let ends = Ends {
             from: pair.from,
             to: pair.to,

@@ -70,7 +70,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
             measured.warn("the destination did not answer");
             continue;
         }
-        let times = Distribution::of_summary(least, mean, Some(hub.sent));
+        let times = Distribution::for_summary(least, mean, Some(hub.sent));
         measured.add_round_trips(input.path.ends(&hub.host), Some(times));
     }
     Ok(Reading::new(lines, measured))

@@ -15,9 +15,9 @@ use crate::text::{Skip, read_lines, sample_of_lines};
 
 pub(super) const FORMAT: Format = Format {
     name: "pgbench log",
-    recognizes: |text| Layout::of(text).is_some(),
+    recognizes: |text| Layout::from_text(text).is_some(),
     read: |input| {
-        Ok(match Layout::of(input.text) {
+        Ok(match Layout::from_text(input.text) {
             Some(layout) if layout.is_aggregated => read_intervals(input, layout),
             layout => read_transactions(input, layout),
         })
@@ -33,13 +33,13 @@ struct Layout {
 
 impl Layout {
     /// That of most of the first lines.
-    fn of(text: &str) -> Option<Layout> {
-        let layouts = sample_of_lines(text).filter_map(Layout::of_line).sorted();
+    fn from_text(text: &str) -> Option<Layout> {
+        let layouts = sample_of_lines(text).filter_map(Layout::from_line).sorted();
         let (_, most_frequent) = layouts.dedup_with_count().max()?;
         Some(most_frequent)
     }
 
-    fn of_line(line: &str) -> Option<Layout> {
+    fn from_line(line: &str) -> Option<Layout> {
         const MIN_FIELDS: usize = 6;
         /// Intervals begin with a time since 1970, transactions with the number of a client.
         const MIN_TIMESTAMP: u64 = 1_000_000_000;
@@ -168,7 +168,7 @@ fn read_intervals(input: &Input, layout: Layout) -> Reading {
         let busy = intervals.iter().filter(|one| one.transactions > 0.0);
         let least = busy.map(|one| one.least).fold(f64::INFINITY, f64::min);
 
-        let times = Distribution::of_summary(least, sum / count, Some(count));
+        let times = Distribution::for_summary(least, sum / count, Some(count));
         let all = Group::anywhere(Operation::Any);
         measured.add_times(TimeKind::Service, all, Some(times));
         add_traffic(&intervals, count, &mut measured);

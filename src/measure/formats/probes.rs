@@ -22,7 +22,7 @@ impl Probes {
         } else {
             note_losses(measured, &ends, self.sent as f64, self.times.len() as f64);
         }
-        measured.add_round_trips(ends, Distribution::of_samples(self.times));
+        measured.add_round_trips(ends, Distribution::from_samples(self.times));
     }
 }
 

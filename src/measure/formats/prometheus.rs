@@ -142,7 +142,7 @@ impl Labels {
             group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
             outcome: status
                 .filter(|&status| status >= 100)
-                .map(Outcome::of_status),
+                .map(Outcome::from_status),
             cache: self.cache_status(),
             buckets,
             sum,
@@ -223,7 +223,8 @@ impl Step {
     }
 }
 
-/// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not to
+/// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not
+/// to
 /// 0. So that step shows nothing, and is left out of all series.
 struct Sums {
     /// The bits of the times at which those steps end.
@@ -234,7 +235,7 @@ struct Sums {
 
 impl Sums {
     /// `None` unless the series nearly always rise, which neither rates nor increases do.
-    fn of(all: &[&Series], times: &[f64]) -> Option<Sums> {
+    fn new(all: &[&Series], times: &[f64]) -> Option<Sums> {
         const MIN_RISES_PER_RESTART: usize = 4;
 
         let mut restarts = BTreeSet::new();
@@ -298,7 +299,7 @@ impl Query {
         let are_whole = counts.iter().all(|count| count.fract() == 0.0);
         if family.is_none()
             && are_whole
-            && let Some(sums) = Sums::of(all, &times)
+            && let Some(sums) = Sums::new(all, &times)
         {
             return Query::Sums(sums);
         }

@@ -85,7 +85,7 @@ impl Line<'_> {
         }
 
         let mean = self.avg_latency_ms.map(|mean| duration(mean, MILLISECOND));
-        Distribution::of_percentiles(percentiles, mean.transpose()?, None)
+        Distribution::for_percentiles(percentiles, mean.transpose()?, None)
             .ok_or_else(|| Skip::unreadable("there is no time"))
     }
 }

@@ -161,7 +161,7 @@ impl<'l> Summary<'l> {
             }
 
             let times =
-                Distribution::of_percentiles(results.percentiles, results.mean, results.count);
+                Distribution::for_percentiles(results.percentiles, results.mean, results.count);
             let group = Group::anywhere(Operation::named(name));
             measured.add_times(TimeKind::Client, group, times);
         }

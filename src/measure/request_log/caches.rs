@@ -44,12 +44,12 @@ pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut M
 
     for (place, Lookups { reads, hits }) in by_place {
         let ratio = share_estimate(hits / reads, Some(reads));
-        let observation = Observation::of_reads(MetricName::HitRatio, place, ratio);
+        let observation = Observation::for_reads(MetricName::HitRatio, place, ratio);
         measured.observations.push(observation);
 
         if period.seconds() > 0.0 {
             let rate = plain_estimate((reads - hits) / period.seconds(), Some(reads));
-            let observation = Observation::of_reads(MetricName::OriginRequests, place, rate);
+            let observation = Observation::for_reads(MetricName::OriginRequests, place, rate);
             measured.observations.push(observation);
         }
     }

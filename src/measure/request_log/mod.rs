@@ -119,7 +119,8 @@ impl RequestLog {
     /// requests of each were left out because earlier files have them.
     ///
     /// Two servers can log equal requests by chance. So they are only left out of a file that, in
-    /// the time that it shares with earlier ones, is mostly a copy of them or contains most of them.
+    /// the time that it shares with earlier ones, is mostly a copy of them or contains most of
+    /// them.
     pub(crate) fn join(recorder: Recorder, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
         const MIN_COPIED_SHARE: f64 = 0.8;
 
@@ -174,7 +175,7 @@ impl RequestLog {
     pub(crate) fn add_to(mut self, measured: &mut Measured, purpose: Purpose) {
         self.entries.sort_by(|a, b| a.at.total_cmp(&b.at));
         let moments: Vec<f64> = self.entries.iter().map(|entry| entry.at).collect();
-        let Some(period) = Period::of(&moments) else {
+        let Some(period) = Period::new(&moments) else {
             return;
         };
 
@@ -259,7 +260,7 @@ impl RequestLog {
             {
                 continue;
             }
-            let seconds = Period::of(&moments)?.seconds();
+            let seconds = Period::new(&moments)?.seconds();
             if seconds > 0.0 && seconds < MIN_SHARE_OF_TIME * period.seconds() {
                 rates.push(format!(
                     "{} has {}/s instead of {}/s",
@@ -296,7 +297,7 @@ impl RequestLog {
             .filter(|entry| entry.operation != Operation::Write)
             .filter(|entry| entry.outcome == Outcome::Answered)
             .filter_map(|entry| entry.bytes);
-        Distribution::of_samples(sizes.filter(|&bytes| bytes > 0.0))
+        Distribution::from_samples(sizes.filter(|&bytes| bytes > 0.0))
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_base::words::pluralize;
 
 use crate::text::number::rounded;
@@ -44,7 +44,7 @@ struct Stretch {
 
 impl Period {
     /// The period of requests at these ascending times; `None` without any.
-    pub(super) fn of(moments: &[f64]) -> Option<Period> {
+    pub(super) fn new(moments: &[f64]) -> Option<Period> {
         moments.first()?;
         let is_in_whole_seconds = moments.iter().all(|at| at.fract() == 0.0);
         let resolution = if is_in_whole_seconds { 1.0 } else { 0.0 };
@@ -118,7 +118,7 @@ impl Period {
             "the log has {} without requests, {} in all, which the rates leave out: {}/s instead \
              of {}/s",
             pluralize(gaps, "gap"),
-            Span::from_nanos_f64((with_gaps - self.seconds()).round() * 1e9),
+            Duration::from_nanos_f64((with_gaps - self.seconds()).round() * 1e9),
             rounded(requests as f64 / self.seconds()),
             rounded(requests as f64 / with_gaps)
         ))

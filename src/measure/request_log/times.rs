@@ -101,7 +101,7 @@ fn add_by_group(
         Recorder::Edge | Recorder::Client => TimeKind::Client,
     };
     for (group, times) in by_group {
-        measured.add_times(kind, group, Distribution::of_samples(times));
+        measured.add_times(kind, group, Distribution::from_samples(times));
     }
 }
 

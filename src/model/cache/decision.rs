@@ -1,6 +1,6 @@
 //! The interface of a cache: what it would do with a request, and what can happen to it.
 
-use edgelag_base::{RngStream, Span, Time, Version};
+use edgelag_base::{Duration, RngStream, Time, Version};
 
 use super::snapshot::Snapshot;
 
@@ -117,7 +117,7 @@ pub enum Input<F> {
         /// The written version and the time of the write.
         snapshot: Snapshot,
         /// Replaces the TTL of the tier.
-        ttl: Option<Span>,
+        ttl: Option<Duration>,
     },
     /// The time of a [`Change::timer`] has come.
     Timer {
@@ -142,7 +142,7 @@ pub struct Fill<F> {
     /// Whether any request is waiting for it.
     pub is_awaited: bool,
     /// Replaces the TTL of the tier.
-    pub ttl: Option<Span>,
+    pub ttl: Option<Duration>,
     /// If another cache responded: its [`Cache::expiry`](super::Cache::expiry) at that time.
     pub upstream_expiry: Option<Time>,
     /// `None` once the trial has filled its caches.

@@ -290,8 +290,8 @@ impl EntryTable {
             line_count *= 2;
         }
 
-        // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned blocks,
-        // so a new table each time would make the process grow with the duration.
+        // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned
+        // blocks, so a new table each time would make the process grow with the duration.
         if line_count == self.lines.len() {
             self.lines.fill(SlotLine::EMPTY);
         } else {
@@ -325,7 +325,7 @@ mod tests {
     fn removed_entries_do_not_hide_others() {
         let mut table = EntryTable::default();
         let mut expected = BTreeMap::new();
-        let mut rng = RngStream::of_trial(5, 0).rng();
+        let mut rng = RngStream::for_trial(5, 0).rng();
 
         for step in 0..20_000 {
             let key = KeyId(rng.random_range(0..300));
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn freeing_entries_allocates_no_new_table() {
+    fn garbage_collection_entries_allocates_no_new_table() {
         let mut table = EntryTable::default();
         for key in 0..1_000 {
             table.insert(KeyId(key), entry_with_version(1));

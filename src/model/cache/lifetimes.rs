@@ -1,12 +1,12 @@
 //! Predicts how long cache entries live. Warm-up, sampling margins and staleness bounds use these
 //! predictions instead of reading cache options.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 
 use super::spec::{TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
-/// How long the entries of one tier live. [`Span::MAX`] means that there is no limit.
+/// How long the entries of one tier live. [`Duration::MAX`] means that there is no limit.
 ///
 /// Durations count from the last time an entry was stored, by a fetch or a write. Purges and
 /// evictions can end an entry sooner. TTLs that a trace or a `serve` request sets are not covered.
@@ -14,22 +14,22 @@ use super::ttl::{Ttl, TtlCap};
 pub struct Lifetimes<'a> {
     /// The mean time that a value stays fresh. It is an overestimate if `is_capped` or
     /// `counts_from_origin` is set.
-    pub mean_fresh: Span,
+    pub mean_fresh: Duration,
     /// Like `mean_fresh`, but ignoring the cap.
-    pub mean_uncapped: Span,
+    pub mean_uncapped: Duration,
     /// The longest time that a value stays fresh. A "not found" may stay fresh longer.
-    pub max_fresh: Span,
+    pub max_fresh: Duration,
     /// The longest time that any entry is served, fresh or expired, unless a fetch fails.
-    pub max_served: Span,
+    pub max_served: Duration,
     /// The part of `max_served` that can come after the entry in the tier behind has expired.
     /// Sum this over the tiers to get the lifetime of a value in all of them.
-    pub max_added: Span,
+    pub max_added: Duration,
     /// The longest time by which failed fetches extend `max_served`.
-    pub extra_on_error: Span,
+    pub extra_on_error: Duration,
     /// The time without requests after which an entry is removed, if there is one.
-    pub max_idle: Option<Span>,
+    pub max_idle: Option<Duration>,
     /// The interval at which a timer refetches all entries, if there is one.
-    pub poll_interval: Option<Span>,
+    pub poll_interval: Option<Duration>,
     /// The TTL distribution, if each entry draws its own TTL. The maximums are then estimates,
     /// which about one entry in a thousand exceeds.
     pub random_ttl: Option<&'a Ttl>,
@@ -86,13 +86,13 @@ impl TierSpec {
             max_served
         };
 
-        let until_idle = sliding_ttl.unwrap_or(Span::MAX);
+        let until_idle = sliding_ttl.unwrap_or(Duration::MAX);
         let cap_for_front = TtlCap {
             value: max_fresh.min(until_idle),
             not_found: if negative {
                 max_not_found.min(until_idle)
             } else {
-                Span::ZERO
+                Duration::ZERO
             },
         };
 
@@ -115,19 +115,21 @@ impl TierSpec {
 
 impl Lifetimes<'_> {
     /// The longest time that an entry is served for any reason, including failed fetches.
-    pub fn max_served_on_error(&self) -> Span {
+    pub fn max_served_on_error(&self) -> Duration {
         self.max_served + self.extra_on_error
     }
 
     /// The mean time until a value expires or a poll refetches it.
-    pub fn mean_until_renewal(&self) -> Span {
-        self.mean_fresh.min(self.poll_interval.unwrap_or(Span::MAX))
+    pub fn mean_until_renewal(&self) -> Duration {
+        self.mean_fresh
+            .min(self.poll_interval.unwrap_or(Duration::MAX))
     }
 
     /// The longest time until a cache stops serving an entry or a poll refetches it, unless a fetch
     /// fails. This excludes the poll's round trip.
-    pub fn max_until_renewal(&self) -> Span {
-        self.max_served.min(self.poll_interval.unwrap_or(Span::MAX))
+    pub fn max_until_renewal(&self) -> Duration {
+        self.max_served
+            .min(self.poll_interval.unwrap_or(Duration::MAX))
     }
 
     /// Whether a key can stay cached forever, because it never expires or polls renew it in time.
@@ -135,6 +137,6 @@ impl Lifetimes<'_> {
         let is_polled_in_time = self
             .poll_interval
             .is_some_and(|interval| interval < self.max_served);
-        self.mean_fresh == Span::MAX || is_polled_in_time
+        self.mean_fresh == Duration::MAX || is_polled_in_time
     }
 }

@@ -1,6 +1,6 @@
 //! The rules of a cache tier, as [`Cache`](super::Cache) applies them.
 
-use edgelag_base::{KeyId, Probability, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, Probability, RngStream, Time, Version};
 
 use super::decision::WarmStart;
 use super::snapshot::Snapshot;
@@ -8,7 +8,7 @@ use super::spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
 /// With a shorter TTL, a value may be too old to share by the time it arrives.
-const MIN_TTL_TO_SHARE: Span = Span::from_nanos(1_000_000_000);
+const MIN_TTL_TO_SHARE: Duration = Duration::from_nanos(1_000_000_000);
 
 /// The rules that all caches of a tier share. [`TierSpec`] documents them.
 ///
@@ -23,17 +23,17 @@ pub struct Rules {
     cap: TtlCap,
     ttl_from: TtlFrom,
     negative: bool,
-    negative_ttl: Option<Span>,
+    negative_ttl: Option<Duration>,
     write_through: Probability,
     keeps_entries_forever: bool,
     pub(super) ttl_capped: bool,
-    pub(super) sliding_ttl: Option<Span>,
+    pub(super) sliding_ttl: Option<Duration>,
     pub(super) coalesce: bool,
-    pub(super) refresh_ahead: Span,
-    pub(super) refresh_every: Option<Span>,
+    pub(super) refresh_ahead: Duration,
+    pub(super) refresh_every: Option<Duration>,
     pub(super) refresh_with_edge: bool,
-    pub(super) stale_while_revalidate: Span,
-    pub(super) stale_if_error: Span,
+    pub(super) stale_while_revalidate: Duration,
+    pub(super) stale_if_error: Duration,
     pub(super) purge: PurgeRules,
 }
 
@@ -109,7 +109,7 @@ impl Rules {
         key: KeyId,
         snapshot: Snapshot,
         now: Time,
-        own_ttl: Option<Span>,
+        own_ttl: Option<Duration>,
         ttl_stream: RngStream,
     ) -> Option<Time> {
         if !self.stores(snapshot.version) {
@@ -118,13 +118,13 @@ impl Rules {
 
         let ttl = own_ttl.unwrap_or_else(|| self.ttl.draw(ttl_stream, key, now));
         let expires = match (self.ttl_for(snapshot.version, ttl), self.ttl_from) {
-            (Span::MAX, _) => Time::NEVER,
+            (Duration::MAX, _) => Time::NEVER,
             (ttl, TtlFrom::Fill) => now + ttl,
             (ttl, TtlFrom::Origin) => snapshot.read_at + ttl,
         };
 
         let cap = self.cap.of(snapshot.version);
-        if cap == Span::MAX || own_ttl.is_some() {
+        if cap == Duration::MAX || own_ttl.is_some() {
             return Some(expires);
         }
         Some(expires.min(now + cap))
@@ -137,14 +137,14 @@ impl Rules {
 
     /// The TTL of a version, which may be a "not found", if values get `ttl`.
     #[inline]
-    fn ttl_for(&self, version: Version, ttl: Span) -> Span {
+    fn ttl_for(&self, version: Version, ttl: Duration) -> Duration {
         match self.negative_ttl {
             Some(negative_ttl) if version.is_absent() => negative_ttl,
             _ => ttl,
         }
     }
 
-    fn mean_ttl(&self, version: Version) -> Span {
+    fn mean_ttl(&self, version: Version) -> Duration {
         self.ttl_for(version, self.ttl.mean)
             .min(self.cap.of(version))
     }
@@ -160,7 +160,7 @@ impl Rules {
         let longest_ttl = self
             .ttl_for(version, self.ttl.longest)
             .min(self.cap.of(version));
-        self.stores(version) && longest_ttl + self.stale_while_revalidate > Span::ZERO
+        self.stores(version) && longest_ttl + self.stale_while_revalidate > Duration::ZERO
     }
 
     /// Whether all requests that join a fetch get its result, whatever that is.
@@ -178,8 +178,8 @@ impl Rules {
     /// there is no such entry, or if it would be due for renewal by `now`.
     ///
     /// A key's entries are a renewal process. Each cycle is the lifetime of an entry plus the wait
-    /// for the next request, and the cache starts at a uniformly random point of a cycle (D. R. Cox,
-    /// Renewal Theory, 1962, section 5).
+    /// for the next request, and the cache starts at a uniformly random point of a cycle (D. R.
+    /// Cox, Renewal Theory, 1962, section 5).
     pub(super) fn initial_expiry(
         &self,
         start: WarmStart,
@@ -195,7 +195,7 @@ impl Rules {
         let uniform = (start.rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
         let remaining = uniform * cycle;
 
-        let renewed = start.since + Span::from_nanos_f64(remaining * 1e9);
+        let renewed = start.since + Duration::from_nanos_f64(remaining * 1e9);
         (remaining < lifetime && now < renewed).then(|| renewed + self.refresh_ahead)
     }
 }

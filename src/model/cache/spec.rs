@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, Probability, Span, Spanned, defaults};
+use edgelag_base::{Duration, KeyId, Probability, Spanned, defaults};
 
 use super::capacity::Capacity;
 use super::ttl::{Ttl, TtlCap};
@@ -27,7 +27,7 @@ pub struct TierSpec {
     pub ttl: Ttl,
     /// Sliding TTL: an entry is removed when nobody has asked for it for this long, as with
     /// `expireAfterAccess` or `max-idle`. `ttl` still limits its age. Default none.
-    pub sliding_ttl: Option<Span>,
+    pub sliding_ttl: Option<Duration>,
     /// Whether an entry expires no later than the entry of the next tier that it was fetched from,
     /// as in DNS; default false.
     #[serde(default)]
@@ -43,7 +43,7 @@ pub struct TierSpec {
     #[serde(default = "defaults::yes")]
     pub negative: bool,
     /// TTL of cached "not found" results; default `ttl`.
-    pub negative_ttl: Option<Span>,
+    pub negative_ttl: Option<Duration>,
     /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress;
     /// default true. If the answer cannot be stored, the requests that wait are fetched one after
     /// another.
@@ -52,17 +52,17 @@ pub struct TierSpec {
     /// Refresh ahead: a hit within this time before expiry fetches the key again in the background;
     /// default 0s, no refresh.
     #[serde(default)]
-    pub refresh_ahead: Span,
+    pub refresh_ahead: Duration,
     /// Polling: a timer with this interval makes each cache fetch all its entries again, whether or
     /// not anybody reads them. Each cache has its own phase. Default none.
-    pub refresh_every: Option<Span>,
+    pub refresh_every: Option<Duration>,
     /// For this long after expiry, an entry is still served while a background fetch refreshes it;
     /// default 0s.
     #[serde(default)]
-    pub stale_while_revalidate: Span,
+    pub stale_while_revalidate: Duration,
     /// For this long after expiry, an entry is served if fetching the key fails; default 0s.
     #[serde(default)]
-    pub stale_if_error: Span,
+    pub stale_if_error: Duration,
     /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a
     /// random one. For local caches, this is the number of processes.
     #[serde(default = "defaults::number::<u16, 1>")]
@@ -134,9 +134,9 @@ pub struct PurgeSpec {
     /// default 0s, each one at once. A batch is one message to each location, with one delay and
     /// one loss.
     #[serde(default)]
-    pub batch: Span,
+    pub batch: Duration,
     /// Delay added to the network delay of each message; default none.
-    pub delay: Option<Dist<Span>>,
+    pub delay: Option<Dist<Duration>>,
     /// Probability that a message is lost, independently of others; default 0.
     #[serde(default)]
     pub loss: Probability,
@@ -147,7 +147,7 @@ pub struct PurgeSpec {
     pub lease: bool,
     /// Time after which each message is sent again, with a delay and a loss of its own, to remove
     /// old values that were fetched meanwhile; default never.
-    pub repeat_after: Option<Span>,
+    pub repeat_after: Option<Duration>,
 }
 
 impl PurgeSpec {
@@ -160,7 +160,7 @@ impl PurgeSpec {
     pub fn is_lost_alone(&self) -> bool {
         self.may_be_lost()
             && self.may_arrive()
-            && self.batch == Span::ZERO
+            && self.batch == Duration::ZERO
             && self.repeat_after.is_none()
     }
 
@@ -170,7 +170,7 @@ impl PurgeSpec {
     }
 
     /// The mean of [`PurgeSpec::delay`] in nanoseconds, with delays clamped to `max`.
-    pub fn mean_delay(&self, max: Span) -> f64 {
+    pub fn mean_delay(&self, max: Duration) -> f64 {
         self.delay
             .as_ref()
             .map_or(0.0, |delay| delay.clamped_mean(max))

@@ -9,7 +9,7 @@ use serde::de::{Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, RngStream, Time, Version};
 
 /// The TTL of entries that do not expire.
 const NEVER: &str = "never";
@@ -17,21 +17,21 @@ const NEVER: &str = "never";
 /// The times to live of the entries of a tier.
 #[derive(Clone, Debug)]
 pub struct Ttl {
-    /// The mean TTL; the TTL of every entry if it is not random. [`Span::MAX`] for `"never"`.
-    pub mean: Span,
+    /// The mean TTL; the TTL of every entry if it is not random. [`Duration::MAX`] for `"never"`.
+    pub mean: Duration,
     /// The longest TTL, as estimated from random draws.
-    pub longest: Span,
+    pub longest: Duration,
     /// Whether the scenario sets no `ttl`, not even `"never"`.
     pub is_omitted: bool,
     /// The distribution from which each entry draws; `None` if all TTLs are equal.
-    random: Option<Dist<Span>>,
+    random: Option<Dist<Duration>>,
 }
 
 /// The longest TTL of a distribution is estimated as the maximum of this many draws.
 const DRAWS_FOR_LONGEST: usize = 1_000;
 
-impl From<Dist<Span>> for Ttl {
-    fn from(dist: Dist<Span>) -> Ttl {
+impl From<Dist<Duration>> for Ttl {
+    fn from(dist: Dist<Duration>) -> Ttl {
         if let Some(ttl) = dist.as_constant() {
             return Ttl {
                 mean: ttl,
@@ -42,14 +42,14 @@ impl From<Dist<Span>> for Ttl {
         }
 
         // A fixed stream gives the same estimate for all seeds and trials.
-        let mut rng = RngStream::of_trial(0, 0).rng();
+        let mut rng = RngStream::for_trial(0, 0).rng();
         let longest = (0..DRAWS_FOR_LONGEST)
             .map(|_| dist.sample(&mut rng))
             .max()
             .unwrap_or_default();
 
         Ttl {
-            mean: Span::from_nanos_f64(dist.clamped_mean(longest)),
+            mean: Duration::from_nanos_f64(dist.clamped_mean(longest)),
             longest,
             is_omitted: false,
             random: Some(dist),
@@ -60,7 +60,7 @@ impl From<Dist<Span>> for Ttl {
 impl Ttl {
     /// Entries do not expire.
     fn never() -> Ttl {
-        Ttl::from(Dist::constant(Span::MAX))
+        Ttl::from(Dist::constant(Duration::MAX))
     }
 
     /// The default, with which other rules must end the entries.
@@ -73,7 +73,7 @@ impl Ttl {
 
     /// Whether entries do not expire.
     pub fn is_never(&self) -> bool {
-        self.mean == Span::MAX
+        self.mean == Duration::MAX
     }
 
     /// Whether each entry draws its own TTL.
@@ -82,7 +82,7 @@ impl Ttl {
     }
 
     /// A TTL that at most one of this many `entries` exceeds.
-    pub fn rare(&self, entries: f64) -> Span {
+    pub fn rare(&self, entries: f64) -> Duration {
         self.random
             .as_ref()
             .map_or(self.longest, |ttl| ttl.rare(entries))
@@ -90,7 +90,7 @@ impl Ttl {
 
     /// The time to live of the entry of a key that is stored at `now`.
     #[inline]
-    pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Span {
+    pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Duration {
         let Some(random) = &self.random else {
             return self.mean;
         };
@@ -100,18 +100,19 @@ impl Ttl {
     }
 }
 
-/// How long an entry lasts at most after its fill, whatever its TTL; [`Span::MAX`] for no limit.
+/// How long an entry lasts at most after its fill, whatever its TTL; [`Duration::MAX`] for no
+/// limit.
 #[derive(Clone, Copy, Debug)]
 pub struct TtlCap {
-    pub(super) value: Span,
-    pub(super) not_found: Span,
+    pub(super) value: Duration,
+    pub(super) not_found: Duration,
 }
 
 impl Default for TtlCap {
     fn default() -> TtlCap {
         TtlCap {
-            value: Span::MAX,
-            not_found: Span::MAX,
+            value: Duration::MAX,
+            not_found: Duration::MAX,
         }
     }
 }
@@ -119,7 +120,7 @@ impl Default for TtlCap {
 impl TtlCap {
     /// The limit for an entry with this version.
     #[inline]
-    pub(super) fn of(self, version: Version) -> Span {
+    pub(super) fn of(self, version: Version) -> Duration {
         if version.is_absent() {
             self.not_found
         } else {
@@ -175,6 +176,6 @@ impl JsonSchema for Ttl {
             "type": "string",
             "const": NEVER,
         });
-        json_schema!({ "anyOf": [generator.subschema_for::<Dist<Span>>(), never] })
+        json_schema!({ "anyOf": [generator.subschema_for::<Dist<Duration>>(), never] })
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Freeing, KeyId, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, GarbageCollection, KeyId, RngStream, Time, Version};
 
 use super::decision::{
     Action, Change, Decision, Demand, EntryChange, Fill, Freshness, Hit, Input, VersionName,
@@ -32,9 +32,9 @@ pub struct Cache<F> {
     /// The cached "not found" of versioned names, each with the older version that the store had.
     missing: FxHashMap<KeyId, Vec<(VersionName, TierEntry)>>,
     fetches: Fetches<F>,
-    /// Keeps slow fetches from storing outdated values: a result that was read from a replica before
-    /// this time is not stored. A write-through sets the time of the write, and a purge that revokes
-    /// a lease sets the end of time. The last fetch of the key removes it.
+    /// Keeps slow fetches from storing outdated values: a result that was read from a replica
+    /// before this time is not stored. A write-through sets the time of the write, and a purge that
+    /// revokes a lease sets the end of time. The last fetch of the key removes it.
     outdated_before: FxHashMap<KeyId, Time>,
     /// With a sliding TTL: when each entry ends, unless it is requested before.
     idle_at: FxHashMap<KeyId, Time>,
@@ -49,9 +49,9 @@ pub struct Setup {
     pub ttl_stream: RngStream,
     /// Draws the phase of the refresh timer.
     pub timer_stream: RngStream,
-    /// When useless entries are freed. A cache of limited capacity must keep them, because they take
-    /// up space until they are evicted or purged.
-    pub freeing: Freeing,
+    /// When useless entries are freed. A cache of limited capacity must keep them, because they
+    /// take up space until they are evicted or purged.
+    pub garbage_collection: GarbageCollection,
     /// Whether the caller finishes each key before it moves on to the next, which saves hashing.
     pub one_key_at_a_time: bool,
 }
@@ -179,8 +179,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.decide(key, Demand::Any, now).action.hit().is_some()
     }
 
-    /// The expiry that a response at `now` announces to the cache in front. A value without a usable
-    /// entry has no time left.
+    /// The expiry that a response at `now` announces to the cache in front. A value without a
+    /// usable entry has no time left.
     pub fn expiry(&self, key: KeyId, name: Option<VersionName>, now: Time) -> Time {
         if let Some(entry) = name.and_then(|name| self.missing_name(key, name, now)) {
             return entry.expires;
@@ -204,8 +204,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.fetches.get(key).is_some()
     }
 
-    /// Appends the keys that need [`Input::Purged`] when the purge for a write of `written` arrives.
-    /// The namespace has `key_count` keys.
+    /// Appends the keys that need [`Input::Purged`] when the purge for a write of `written`
+    /// arrives. The namespace has `key_count` keys.
     pub fn find_purged(&self, written: KeyId, key_count: usize, purged: &mut Vec<KeyId>) {
         let by = self.rules.purge.by;
         let has_entry = |key| self.entries.get(key).is_some();
@@ -365,7 +365,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
         // An end in the past still applies to an entry, and to what a refresh will store.
         self.setup
-            .freeing
+            .garbage_collection
             .make_room(&mut self.idle_at, |&key, &ends| {
                 now < ends || self.entries.get(key).is_some() || self.fetches.get(key).is_some()
             });
@@ -411,8 +411,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         change
     }
 
-    /// Caches that the store doesn't have a versioned name yet. The key's entry has another name, and
-    /// stays.
+    /// Caches that the store doesn't have a versioned name yet. The key's entry has another name,
+    /// and stays.
     #[cold]
     fn store_missing(&mut self, key: KeyId, name: VersionName, fill: &Fill<F>, now: Time) {
         let snapshot = Snapshot {
@@ -433,9 +433,11 @@ impl<F: Copy + PartialEq> Cache<F> {
             expires = expires.min(fill.upstream_expiry.unwrap_or(Time::NEVER));
         }
 
-        self.setup.freeing.make_room(&mut self.missing, |_, names| {
-            names.iter().any(|(_, entry)| now < entry.expires)
-        });
+        self.setup
+            .garbage_collection
+            .make_room(&mut self.missing, |_, names| {
+                names.iter().any(|(_, entry)| now < entry.expires)
+            });
         let names = self.missing.entry(key).or_default();
         names.retain(|(other, entry)| now < entry.expires && !other.is_same(name));
         names.push((name, TierEntry { snapshot, expires }));
@@ -472,7 +474,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         &mut self,
         key: KeyId,
         snapshot: Snapshot,
-        ttl: Option<Span>,
+        ttl: Option<Duration>,
         now: Time,
     ) -> Change {
         if self.is_fetching(key) {
@@ -487,7 +489,13 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// Replaces the entry of a key. A value that could never be served only removes the old one.
     #[inline]
-    fn store(&mut self, key: KeyId, snapshot: Snapshot, ttl: Option<Span>, now: Time) -> Change {
+    fn store(
+        &mut self,
+        key: KeyId,
+        snapshot: Snapshot,
+        ttl: Option<Duration>,
+        now: Time,
+    ) -> Change {
         let expires = self
             .rules
             .expiry(key, snapshot, now, ttl, self.setup.ttl_stream);
@@ -516,7 +524,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         };
 
         let is_large = self.entries.is_full() && self.entries.line_count() >= MIN_LINES_TO_FREE;
-        if self.setup.freeing.is_due(is_large) {
+        if self.setup.garbage_collection.is_due(is_large) {
             self.free_useless(now);
         }
 
@@ -551,9 +559,9 @@ impl<F: Copy + PartialEq> Cache<F> {
             return None;
         }
 
-        let phase = Span::from_nanos(self.setup.timer_stream.bits() % interval.as_nanos());
+        let phase = Duration::from_nanos(self.setup.timer_stream.bits() % interval.as_nanos());
         let period = now.earlier_by(phase).period(interval);
-        let due = Time::of_period(period + 1, interval) + phase;
+        let due = Time::from_period(period + 1, interval) + phase;
         self.timers.insert(key, due);
         Some(due)
     }
@@ -604,14 +612,14 @@ mod tests {
     const KEY: KeyId = KeyId(3);
 
     fn at(secs: u64) -> Time {
-        Time::ZERO + Span::from_nanos(secs * 1_000_000_000)
+        Time::ZERO + Duration::from_nanos(secs * 1_000_000_000)
     }
 
     fn empty_cache(options: &str) -> Cache<u32> {
         let setup = Setup {
-            ttl_stream: RngStream::of_trial(0, 0),
-            timer_stream: RngStream::of_trial(0, 1),
-            freeing: Freeing::WhenLarge,
+            ttl_stream: RngStream::for_trial(0, 0),
+            timer_stream: RngStream::for_trial(0, 1),
+            garbage_collection: GarbageCollection::WhenLarge,
             one_key_at_a_time: false,
         };
         Cache::new(
@@ -748,7 +756,7 @@ mod tests {
     }
 
     /// A new key every second. Each can be served for 100 s, so the tables stay at their size for
-    /// freeing, and the entry of 99 s ago is still there.
+    /// garbage collection, and the entry of 99 s ago is still there.
     #[test]
     fn entries_are_freed_when_they_can_no_longer_be_served() {
         for text in [

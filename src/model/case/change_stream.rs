@@ -1,7 +1,7 @@
 //! Namespaces that are written by a stream of changes.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 
 use super::{Case, Population, Stream};
 use crate::workload::{ArrivalProcess, Mix, OpKind};
@@ -12,10 +12,10 @@ pub struct ChangeStream {
     /// The namespace whose committed writes arrive.
     pub source: NamespaceIx,
     /// Delay from a commit in the source until its change is sent; 0 if `None`.
-    pub lag: Option<Dist<Span>>,
+    pub lag: Option<Dist<Duration>>,
     /// Changes are collected for this time and then sent together. If it is zero, each change is
     /// sent at once.
-    pub batch: Span,
+    pub batch: Duration,
     /// Whether changes of a key can overtake one another.
     pub unordered: bool,
     /// Whether the receiving store applies a change even if it already has a newer version of the
@@ -101,5 +101,5 @@ fn changes_of_mix(mix: &Mix) -> Mix {
     let mut counts = [0; 4];
     counts[OpKind::Write as usize] = writes as u64;
     counts[OpKind::Delete as usize] = deletes as u64;
-    Mix::of_counts(counts)
+    Mix::from_counts(counts)
 }

@@ -1,6 +1,6 @@
 //! The size and the pace of closed loops. Their rates are a result, so plans need these estimates.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 
 use super::Case;
 use crate::network::Leg;
@@ -11,8 +11,8 @@ use crate::workload::ArrivalProcess;
 pub struct ClosedLoops {
     /// Their number; 0 if all arrivals are open.
     pub clients: f64,
-    /// Roughly the longest response time, in seconds: the round trip to the farthest replica, and the
-    /// wait if all clients queue at the slowest servers.
+    /// Roughly the longest response time, in seconds: the round trip to the farthest replica, and
+    /// the wait if all clients queue at the slowest servers.
     pub longest_response: f64,
     /// The operations per second if each takes that long.
     pub lowest_rate: f64,
@@ -53,7 +53,7 @@ impl Case {
         for (namespace, from, clients, think) in streams {
             let replicas = namespace.placement.at.iter();
             let trips = replicas.map(|&to| self.network.median_delay(Leg::WriteRequest, from, to));
-            let round_trip = |trip: Option<Span>| 2.0 * trip.unwrap_or_default().as_secs_f64();
+            let round_trip = |trip: Option<Duration>| 2.0 * trip.unwrap_or_default().as_secs_f64();
 
             let longest = round_trip(trips.clone().max()) + wait;
             let shortest = if namespace.has_caches() {

@@ -61,7 +61,7 @@ pub(super) struct Explanation {
     /// scenario.
     pub(super) predicate: &'static str,
     /// What to change, and what that changes.
-    pub(super) remedy: &'static str,
+    pub(super) fix: &'static str,
 }
 
 impl Dependence {
@@ -106,7 +106,7 @@ impl Dependence {
 
     #[expect(clippy::too_many_lines, reason = "a table of texts")]
     pub(super) fn explain(self) -> Explanation {
-        let (predicate, remedy) = match self {
+        let (predicate, fix) = match self {
             Dependence::Trace => (
                 "replays a trace, whose keys have no known rates",
                 "fit rates and popularity with `edgelag calibrate`; they lack the bursts of the \
@@ -244,6 +244,6 @@ impl Dependence {
                 "set `eviction = \"lru\"`; hits then differ by some points",
             ),
         };
-        Explanation { predicate, remedy }
+        Explanation { predicate, fix }
     }
 }

@@ -103,7 +103,7 @@ impl Figure {
 
     /// The longest time from the end of a fault until the system is back to normal.
     pub const RECOVERY: Figure =
-        Figure::Other(Measure::of_all_ops(MetricName::Recovery, Stat::Max));
+        Figure::Other(Measure::for_all_ops(MetricName::Recovery, Stat::Max));
 
     /// What a summary shows if the scenario asks for nothing, as far as a case has them.
     pub const DEFAULTS: [Figure; 10] = [
@@ -267,7 +267,7 @@ impl Figure {
                 vec![Measure::new(OpKind::Read, MetricName::Staleness, stat)]
             }
             Figure::LostUpdates => vec![Measure::rate(OpKind::Update, MetricName::LostUpdates)],
-            Figure::FlowTime(stat) => vec![Measure::of_all_ops(MetricName::FlowTime, stat)],
+            Figure::FlowTime(stat) => vec![Measure::for_all_ops(MetricName::FlowTime, stat)],
             Figure::FlowRetries => vec![Measure::FLOW_RETRIES],
             Figure::Read(stat) => vec![Measure::latency(OpKind::Read, stat)],
             Figure::Write(stat) => for_kinds(&WRITE_KINDS, MetricName::Latency, stat),

@@ -5,7 +5,7 @@
 //! only state their rates.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx, Span};
+use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx};
 
 use super::{Case, Population, Selection};
 use crate::conflicts::Retries;
@@ -49,7 +49,7 @@ pub struct FlowStep {
     /// The locations from which its own is drawn; empty if it is where the user is.
     pub at: Vec<LocationIx>,
     /// The wait between the end of the step before and this one; 0 if `None`.
-    pub after: Option<Dist<Span>>,
+    pub after: Option<Dist<Duration>>,
     /// The number of items whose keys it requests at once: that of the flow, and others.
     pub keys: u16,
     /// Which key of an item it uses.
@@ -103,7 +103,7 @@ pub struct Requirement {
     pub step: usize,
     /// If a newer version does not do: for how long the required one can still be had after it was
     /// replaced. `None` if any newer version will do.
-    pub keep: Option<Span>,
+    pub keep: Option<Duration>,
     /// Whether the read names the version, so that a cache with an older one fetches anew.
     pub by_version: bool,
 }

@@ -52,7 +52,7 @@ pub enum Period {
 
 impl Selection {
     /// The figure of a whole case, in its usual period.
-    pub fn of(figure: Figure) -> Selection {
+    pub fn new(figure: Figure) -> Selection {
         Selection {
             figure,
             namespace: None,
@@ -116,7 +116,7 @@ impl Selection {
 
 impl From<Figure> for Selection {
     fn from(figure: Figure) -> Selection {
-        Selection::of(figure)
+        Selection::new(figure)
     }
 }
 

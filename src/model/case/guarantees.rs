@@ -1,9 +1,10 @@
 //! What the configuration of a case rules out, whatever its trials happen to show.
 //!
-//! No number of trials proves a maximum or a zero. So thresholds on them pass only by what is derived
-//! here, and `src/sim/tests/it/laws/guarantees.rs` tests each claim on random scenarios.
+//! No number of trials proves a maximum or a zero. So thresholds on them pass only by what is
+//! derived here, and `src/sim/tests/it/properties/guarantees.rs` tests each claim on random
+//! scenarios.
 
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
 use super::{Break, Case, Flow, FlowStep, Measure, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
@@ -23,7 +24,7 @@ pub struct Tail {
     /// Each random delay is taken at the value that one of this many draws exceeds.
     pub draws: f64,
     /// The longest time that a request waits in a queue.
-    pub queue_wait: Span,
+    pub queue_wait: Duration,
 }
 
 impl Tail {
@@ -119,16 +120,16 @@ impl Case {
     }
 
     /// The longest time after a commit for which a read of a namespace can return an older value;
-    /// [`Span::MAX`] if nothing limits it.
-    pub fn staleness_bound(&self, index: NamespaceIx, tail: Tail) -> Span {
+    /// [`Duration::MAX`] if nothing limits it.
+    pub fn staleness_bound(&self, index: NamespaceIx, tail: Tail) -> Duration {
         if self.is_never_stale(index) {
-            return Span::ZERO;
+            return Duration::ZERO;
         }
 
         let namespace = &self.namespaces[index];
         let mut traces = self.clients(index).filter_map(|it| it.trace.as_ref());
         if traces.any(|trace| trace.counts.with_ttl > 0) || !self.bandwidths.is_empty() {
-            return Span::MAX;
+            return Duration::MAX;
         }
 
         let hop = self.longest_hop(index, tail);
@@ -144,13 +145,13 @@ impl Case {
             .as_ref()
             .is_some_and(|it| it.overwrites)
         {
-            return Span::MAX;
+            return Duration::MAX;
         }
         bound
     }
 
     /// The longest time from a commit until all reads of the replicas see it.
-    fn time_in_replicas(&self, index: NamespaceIx, hop: Span, tail: Tail) -> Span {
+    fn time_in_replicas(&self, index: NamespaceIx, hop: Duration, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
 
@@ -162,7 +163,7 @@ impl Case {
             || (has_full_queues && (is_fed || !self.reads_latest(namespace)))
             || (is_fed && namespace.quota.is_some())
         {
-            return Span::MAX;
+            return Duration::MAX;
         }
 
         let mut time = self.time_in_faults(index, tail);
@@ -178,7 +179,7 @@ impl Case {
     }
 
     /// The time by which faults can hold up a write or a fetch.
-    fn time_in_faults(&self, index: NamespaceIx, tail: Tail) -> Span {
+    fn time_in_faults(&self, index: NamespaceIx, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
         // A catch-up waits for idle servers, which can take any time.
@@ -189,11 +190,11 @@ impl Case {
         let recovers =
             self.reads_latest(namespace) || (policy.resends_missed() && has_spare_servers);
 
-        let mut time = Span::ZERO;
+        let mut time = Duration::ZERO;
         for (_, fault) in self.faults_affecting(index) {
             let (from, until) = match fault.schedule {
                 Schedule::At { from, until } if recovers && until < self.duration => (from, until),
-                _ => return Span::MAX,
+                _ => return Duration::MAX,
             };
 
             let active = until.since(from);
@@ -202,10 +203,10 @@ impl Case {
                 FaultEffect::Link { impairment, .. } => match impairment {
                     LinkImpairment::Down => resumes_after(from..until).since(from),
                     LinkImpairment::Lossy(_) => active + active + RETRANSMISSION_TIMEOUT,
-                    LinkImpairment::Slow { .. } => return Span::MAX,
+                    LinkImpairment::Slow { .. } => return Duration::MAX,
                 },
                 // A backlog takes as long to work off as its slowdown makes it.
-                FaultEffect::Slow { .. } => return Span::MAX,
+                FaultEffect::Slow { .. } => return Duration::MAX,
                 _ => active,
             };
 
@@ -225,12 +226,13 @@ impl Case {
     }
 
     /// The longest time from a read of the replicas until no cache serves its value.
-    fn time_in_caches(&self, index: NamespaceIx, hop: Span, tail: Tail) -> Span {
+    fn time_in_caches(&self, index: NamespaceIx, hop: Duration, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
         let mut service = self.longest_service(namespace, ServerRole::Edge, tail);
         service += self.longest_service(namespace, ServerRole::Upper, tail);
 
-        // A read of several replicas goes through one of them, and may wait for a leader or a repair.
+        // A read of several replicas goes through one of them, and may wait for a leader or a
+        // repair.
         let policy = &namespace.policy;
         let mut fetch = match namespace.placement.count() {
             1 => times(hop, 2),
@@ -243,9 +245,9 @@ impl Case {
         }
 
         let tiers: Vec<&TierSpec> = namespace.tiers().collect();
-        let mut time = Span::ZERO;
+        let mut time = Duration::ZERO;
         // A poll replaces the value behind a capped tier, but not the expiry that caps it.
-        let mut expiry_behind = Span::ZERO;
+        let mut expiry_behind = Duration::ZERO;
         for tier in tiers.iter().rev() {
             let lifetimes = tier.lifetimes();
             let random_ttl = lifetimes.random_ttl.map(|ttl| ttl.rare(tail.draws));
@@ -273,8 +275,8 @@ impl Case {
             time = until_expiry + fetch;
         }
 
-        // Only a lease keeps a fetch from storing the old value after the purge has passed, and only
-        // if what it reads is up to date.
+        // Only a lease keeps a fetch from storing the old value after the purge has passed, and
+        // only if what it reads is up to date.
         if let [only] = tiers[..]
             && let Some(purge) = &only.purge
             && purge.lease
@@ -291,11 +293,11 @@ impl Case {
     }
 
     /// The longest time that one message of a namespace takes, including its wait in a queue.
-    fn longest_hop(&self, index: NamespaceIx, tail: Tail) -> Span {
+    fn longest_hop(&self, index: NamespaceIx, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
         let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
 
-        let mut longest = Span::ZERO;
+        let mut longest = Duration::ZERO;
         for &host in namespace.placement.at.iter().chain(uppers) {
             for other in (0..self.locations.len()).map(LocationIx::from_position) {
                 for leg in Leg::ALL {
@@ -308,7 +310,7 @@ impl Case {
     }
 
     /// The longest time that the servers of one role work on a write and on the reads that meet it.
-    fn longest_service(&self, namespace: &Namespace, role: ServerRole, tail: Tail) -> Span {
+    fn longest_service(&self, namespace: &Namespace, role: ServerRole, tail: Tail) -> Duration {
         let longest = |kind: ServiceKind| {
             let locations = (0..self.locations.len()).map(LocationIx::from_position);
             let stations = locations.filter_map(|at| namespace.station(role, kind, at));
@@ -323,6 +325,6 @@ impl Case {
     }
 }
 
-fn times(hop: Span, count: u32) -> Span {
-    Span::from_nanos(hop.as_nanos().saturating_mul(count.into()))
+fn times(hop: Duration, count: u32) -> Duration {
+    Duration::from_nanos(hop.as_nanos().saturating_mul(count.into()))
 }

@@ -69,7 +69,7 @@ pub struct Phase {
 
 impl Phase {
     /// A stage of all incidents together.
-    pub const fn of_all(stage: Stage) -> Phase {
+    pub const fn for_all(stage: Stage) -> Phase {
         Phase {
             incident: None,
             stage,
@@ -268,7 +268,7 @@ impl Case {
         }
 
         match names.len() {
-            1 => Ok(Phase::of_all(stage)),
+            1 => Ok(Phase::for_all(stage)),
             2..=Case::MAX_NAMED_INCIDENTS => Ok(Phase {
                 incident: Some(name.to_owned()),
                 stage,

@@ -1,7 +1,7 @@
 //! The combined popularity of a namespace's keys, when its populations choose keys in different
 //! ways.
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 
 use super::Case;
 use crate::workload::{OpKind, Popularity};
@@ -25,7 +25,7 @@ struct WeightedPopularity<'a> {
 
 impl<'a> KeyMix<'a> {
     /// The mix for the reads of a namespace, including the gets of updates.
-    pub fn of_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
+    pub fn for_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
         // At first, the weights are operations per second.
         let mut components = Vec::new();
         let mut total_rate = 0.0;
@@ -64,7 +64,7 @@ impl<'a> KeyMix<'a> {
 
     /// The expected number of distinct keys among this many operations, if all begin within
     /// `within`. If the clients use different keys, it is an upper bound.
-    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, within: Duration) -> f64 {
         if let [only] = self.components[..] {
             return only.popularity.expected_distinct(operations, within);
         }

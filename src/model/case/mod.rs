@@ -35,7 +35,7 @@ mod writes;
 
 use std::sync::Arc;
 
-use edgelag_base::{Bandwidth, LocationIx, NamespaceIx, Probability, Span, Time};
+use edgelag_base::{Bandwidth, Duration, LocationIx, NamespaceIx, Probability, Time};
 
 use crate::cache::Capacity;
 use crate::faults::Fault;
@@ -82,7 +82,8 @@ pub struct Case {
     pub seed: u64,
     /// How many independent trials it gets.
     pub rounds: Rounds,
-    /// Until this time, zero or earlier, the caches fill and no request waits for a server or a link.
+    /// Until this time, zero or earlier, the caches fill and no request waits for a server or a
+    /// link.
     pub queues_begin: Time,
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
@@ -124,7 +125,7 @@ pub struct Case {
 
 impl Case {
     /// A key that sorts locations by their distance from `from`, and equally near ones by name.
-    pub fn nearness(&self, from: LocationIx, to: LocationIx) -> (Option<Span>, &str) {
+    pub fn nearness(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, &str) {
         (self.network.distance(from, to), &self.locations[to].name)
     }
 
@@ -166,7 +167,7 @@ impl Case {
     }
 
     /// How long clients start operations in a trial, including the unreported time before zero.
-    pub fn simulated_span(&self) -> Span {
+    pub fn simulated_span(&self) -> Duration {
         self.duration.since(self.begins())
     }
 

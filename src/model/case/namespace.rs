@@ -3,7 +3,9 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bytes, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Span, Time};
+use edgelag_base::{
+    Bytes, Duration, LocationIx, NamespaceIx, PopulationIx, Probability, Rate, Time,
+};
 
 use super::{ChangeStream, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
@@ -36,7 +38,7 @@ pub struct Namespace {
     /// The tier of caches between the edge caches and the replicas, if it has one.
     pub upper: Option<UpperTier>,
     /// How long `serve` caches a list of keys at a location; zero if each list asks the replicas.
-    pub list_ttl: Span,
+    pub list_ttl: Duration,
     /// The stream that brings its writes, if clients write to another namespace.
     pub change_stream: Option<ChangeStream>,
     /// The namespaces whose `change_stream` has this one as its source, ascending.
@@ -58,9 +60,9 @@ pub struct Namespace {
     /// How updates (get, change, put) are executed.
     pub updates: UpdatesSpec,
     /// Timeout of a request to the replicas, if there is one.
-    pub timeout: Option<Span>,
+    pub timeout: Option<Duration>,
     /// Timeout of a write to the replicas, if there is one; not longer than `timeout`.
-    pub write_timeout: Option<Span>,
+    pub write_timeout: Option<Duration>,
     /// Published limits of its system, if known.
     pub limits: Option<SystemLimits>,
     /// Its prices, if the cost is calculated.
@@ -97,9 +99,9 @@ impl Namespace {
     }
 
     /// The shortest TTL that its system allows in edge caches; zero without such a limit.
-    pub fn min_ttl(&self) -> Span {
+    pub fn min_ttl(&self) -> Duration {
         let published = self.limits.as_ref().and_then(|limits| limits.min_ttl);
-        published.unwrap_or(Span::ZERO)
+        published.unwrap_or(Duration::ZERO)
     }
 
     /// The rules of a tier of its caches; `None` if it has no such tier.
@@ -254,7 +256,7 @@ impl CacheGroup {
 #[derive(Clone, Debug)]
 pub struct VisibilityPlan {
     /// Delays between a commit and its probes.
-    pub delays: Vec<Span>,
+    pub delays: Vec<Duration>,
     /// Locations that send probes.
     pub from: Vec<LocationIx>,
     /// Share of the writes that are probed.
@@ -293,10 +295,10 @@ pub struct SystemLimits {
     /// Maximum rate of writes, updates and deletes of all clients together; default unlimited.
     pub writes: Option<Rate>,
     /// Minimum TTL of edge caches, and in the column `ttl` of traces; default none.
-    pub min_ttl: Option<Span>,
+    pub min_ttl: Option<Duration>,
     /// Minimum time after which a written value expires (`expires` of clients and traces); default
     /// none.
-    pub min_expiry: Option<Span>,
+    pub min_expiry: Option<Duration>,
     /// For a service: what its customers can change, such as `["ttl"]`. `edgelag why` tests no
     /// other change of its caches and replicas. By default, everything can be changed.
     pub(crate) adjustable: Option<Vec<Adjustable>>,

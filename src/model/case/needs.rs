@@ -7,11 +7,11 @@
 //! that only costs time.
 //!
 //! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
-//! keys are absent, when hits of hot keys are thinned, and when only stretches of time are
+//! keys are absent, when hits of hot keys are thinned, and when only windows of time are
 //! simulated. A comment that speaks only of single operations or of one key says that, too. A time
 //! for which an operation keeps acting also belongs in the margin (`scenario/sampling/margin.rs`).
-//! And a field is a [`Disturbance`] unless requests still reach each queue one by one, at a constant
-//! rate, and whatever became of earlier ones.
+//! And a field is a [`Disturbance`] unless requests still reach each queue one by one, at a
+//! constant rate, and whatever became of earlier ones.
 
 use std::ops::BitOrAssign;
 
@@ -120,19 +120,19 @@ impl BitOrAssign for Needs {
 
 // The case and its locations.
 impl Needs {
-    pub(super) fn of_case(case: &Case) -> Needs {
-        let mut needs = Needs::of_surroundings(case);
+    pub(super) fn for_case(case: &Case) -> Needs {
+        let mut needs = Needs::for_surroundings(case);
         for namespace in &case.namespaces {
-            needs |= Needs::of_namespace(case, namespace);
+            needs |= Needs::for_namespace(case, namespace);
         }
         for population in &case.populations {
-            needs |= Needs::of_population(population);
+            needs |= Needs::for_population(population);
         }
         needs
     }
 
     /// The needs of all but the namespaces and the clients.
-    pub(super) fn of_surroundings(case: &Case) -> Needs {
+    pub(super) fn for_surroundings(case: &Case) -> Needs {
         let Case {
             stations,
             bandwidths,
@@ -176,7 +176,7 @@ impl Needs {
             .flat_map(|it| Tier::ALL.into_iter().filter_map(|tier| it.tier(tier)));
         let of_tiers = tiers.filter_map(|rules| Some(rules.capacity.as_ref()?.get_ref()));
         for capacity in capacities.iter().flatten().chain(of_tiers) {
-            needs |= Needs::of_capacity(*capacity);
+            needs |= Needs::for_capacity(*capacity);
         }
         if flows
             .iter()
@@ -187,7 +187,7 @@ impl Needs {
         }
 
         for fault in faults {
-            needs |= Needs::of_fault(fault);
+            needs |= Needs::for_fault(fault);
         }
 
         // The write of an update begins when its read has returned, and can then delay the writes
@@ -208,7 +208,7 @@ impl Needs {
     }
 
     /// Each namespace knows whether a fault affects it (`has_faults`, `may_fail`).
-    fn of_fault(fault: &Fault) -> Needs {
+    fn for_fault(fault: &Fault) -> Needs {
         let Fault {
             effect,
             schedule,
@@ -237,7 +237,7 @@ impl Needs {
 
 // A namespace and its replicas.
 impl Needs {
-    pub(super) fn of_namespace(case: &Case, namespace: &Namespace) -> Needs {
+    pub(super) fn for_namespace(case: &Case, namespace: &Namespace) -> Needs {
         let Namespace {
             policy,
             local,
@@ -275,23 +275,23 @@ impl Needs {
             list_ttl: _,
         } = namespace;
 
-        let mut needs = Needs::of_policy(policy, *has_faults);
-        needs |= Needs::of_replica_messages(policy, *has_faults);
-        needs |= Needs::of_conflicts(conflicts);
+        let mut needs = Needs::for_policy(policy, *has_faults);
+        needs |= Needs::for_replica_messages(policy, *has_faults);
+        needs |= Needs::for_conflicts(conflicts);
         if let Some(local) = local {
-            needs |= Needs::of_tier(case, local);
+            needs |= Needs::for_tier(case, local);
         }
         if let Some(edge) = edge {
-            needs |= Needs::of_tier(case, edge);
+            needs |= Needs::for_tier(case, edge);
         }
         if let Some(upper) = upper {
-            needs |= Needs::of_upper_tier(case, upper);
+            needs |= Needs::for_upper_tier(case, upper);
         }
         if let Some(change_stream) = change_stream {
-            needs |= Needs::of_change_stream(change_stream);
+            needs |= Needs::for_change_stream(change_stream);
         }
         if let Some(quota) = quota {
-            needs |= Needs::of_quota(quota);
+            needs |= Needs::for_quota(quota);
         }
 
         if catalogue.popularity().changes_with_time() {
@@ -314,7 +314,7 @@ impl Needs {
     }
 
     /// The needs that follow from what replicas and coordinators remember.
-    fn of_policy(policy: &Policy, has_faults: bool) -> Needs {
+    fn for_policy(policy: &Policy, has_faults: bool) -> Needs {
         let mut needs = Needs::default();
         if policy.forgets_deletes() {
             needs.add(&[TimeOrder]);
@@ -334,7 +334,8 @@ impl Needs {
             needs.disturb(Bursts, "a custom policy");
         }
 
-        // All keys share the measured latencies. The latencies of a sample count with their weights.
+        // All keys share the measured latencies. The latencies of a sample count with their
+        // weights.
         if policy.hedges_by_quantile() {
             needs.add(&[KeysTogether]);
         }
@@ -342,7 +343,7 @@ impl Needs {
     }
 
     /// The needs that follow from how reads and writes travel between replicas.
-    fn of_replica_messages(policy: &Policy, has_faults: bool) -> Needs {
+    fn for_replica_messages(policy: &Policy, has_faults: bool) -> Needs {
         let mut needs = Needs::default();
         match policy.coupling() {
             None => {}
@@ -398,7 +399,7 @@ impl Needs {
         needs
     }
 
-    fn of_conflicts(conflicts: &ConflictsSpec) -> Needs {
+    fn for_conflicts(conflicts: &ConflictsSpec) -> Needs {
         let mut needs = Needs::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
@@ -418,7 +419,7 @@ impl Needs {
         needs
     }
 
-    fn of_change_stream(change_stream: &ChangeStream) -> Needs {
+    fn for_change_stream(change_stream: &ChangeStream) -> Needs {
         let ChangeStream {
             // They only decide which changes arrive when. The lag and the batches are functions of
             // time, whichever keys are written.
@@ -436,7 +437,7 @@ impl Needs {
     }
 
     /// Any quota also makes operations fail, which `Namespace::may_fail` covers.
-    fn of_quota(quota: &QuotaSpec) -> Needs {
+    fn for_quota(quota: &QuotaSpec) -> Needs {
         let QuotaSpec {
             requests,
             reads,
@@ -457,7 +458,7 @@ impl Needs {
 
 // Caches.
 impl Needs {
-    fn of_capacity(capacity: Capacity) -> Needs {
+    fn for_capacity(capacity: Capacity) -> Needs {
         let Capacity {
             eviction,
             // The entry of a sampled key takes the room of its whole stratum.
@@ -476,7 +477,7 @@ impl Needs {
         needs
     }
 
-    fn of_upper_tier(case: &Case, upper: &UpperTier) -> Needs {
+    fn for_upper_tier(case: &Case, upper: &UpperTier) -> Needs {
         let UpperTier {
             rules,
             // Locations that share a cache are simulated together (`Case::location_groups`).
@@ -484,10 +485,10 @@ impl Needs {
             serving: _,
         } = upper;
 
-        Needs::of_tier(case, rules)
+        Needs::for_tier(case, rules)
     }
 
-    fn of_tier(case: &Case, rules: &TierSpec) -> Needs {
+    fn for_tier(case: &Case, rules: &TierSpec) -> Needs {
         let TierSpec {
             write_through,
             purge,
@@ -534,12 +535,12 @@ impl Needs {
             needs.add(&[TimeOrder]);
         }
         if let Some(purge) = purge {
-            needs |= Needs::of_purge(case, purge);
+            needs |= Needs::for_purge(case, purge);
         }
         needs
     }
 
-    fn of_purge(case: &Case, purge: &PurgeSpec) -> Needs {
+    fn for_purge(case: &Case, purge: &PurgeSpec) -> Needs {
         let PurgeSpec {
             by,
             // It matters only if all messages are lost; see below.
@@ -570,7 +571,7 @@ impl Needs {
 
 // Clients.
 impl Needs {
-    pub(super) fn of_population(population: &Population) -> Needs {
+    pub(super) fn for_population(population: &Population) -> Needs {
         let Population {
             streams,
             trace,
@@ -598,24 +599,24 @@ impl Needs {
 
         let mut needs = Needs::default();
         for stream in streams {
-            needs |= Needs::of_stream(stream);
+            needs |= Needs::for_stream(stream);
         }
         if let Some(trace) = trace {
-            needs |= Needs::of_trace(trace);
+            needs |= Needs::for_trace(trace);
         }
         if let Some(sessions) = sessions {
-            needs |= Needs::of_sessions(sessions);
+            needs |= Needs::for_sessions(sessions);
         }
         if let Some(token) = token {
-            needs |= Needs::of_token(token);
+            needs |= Needs::for_token(token);
         }
         if let Some(retries) = retries {
-            needs |= Needs::of_retries(retries);
+            needs |= Needs::for_retries(retries);
         }
 
         // Each operation draws its key and its delay from a stream of its own.
         for keys in read_keys.iter().chain(write_keys) {
-            needs |= Needs::of_keys(keys);
+            needs |= Needs::for_keys(keys);
         }
         if access_delay.is_some() {
             needs.depend_on(Dependence::AccessDelay);
@@ -651,7 +652,7 @@ impl Needs {
         needs
     }
 
-    fn of_keys(keys: &PopulationKeys) -> Needs {
+    fn for_keys(keys: &PopulationKeys) -> Needs {
         let PopulationKeys {
             popularity,
             order,
@@ -669,7 +670,7 @@ impl Needs {
         needs
     }
 
-    fn of_stream(stream: &Stream) -> Needs {
+    fn for_stream(stream: &Stream) -> Needs {
         let Stream {
             process,
             crowd,
@@ -704,7 +705,7 @@ impl Needs {
             ArrivalProcess::Every(_) | ArrivalProcess::Pulses { .. } => {
                 needs.depend_on(Dependence::UnevenArrivals);
             }
-            // A sample has several stretches of a day, and the whole of a peak.
+            // A sample has several windows of a day, and the whole of a peak.
             ArrivalProcess::Steady(_)
             | ArrivalProcess::Daily { .. }
             | ArrivalProcess::Peak { .. }
@@ -713,7 +714,7 @@ impl Needs {
         needs
     }
 
-    fn of_trace(trace: &Trace) -> Needs {
+    fn for_trace(trace: &Trace) -> Needs {
         let mut needs = Needs::default();
         needs.add(&[KeysTogether]);
         needs.depend_on(Dependence::Trace);
@@ -723,7 +724,7 @@ impl Needs {
         needs
     }
 
-    fn of_sessions(sessions: &UserSessions) -> Needs {
+    fn for_sessions(sessions: &UserSessions) -> Needs {
         let UserSessions {
             primary_after_write,
             route_change,
@@ -748,7 +749,7 @@ impl Needs {
         needs
     }
 
-    fn of_token(token: &Token) -> Needs {
+    fn for_token(token: &Token) -> Needs {
         let Token {
             // They act only if the replica is behind.
             when_behind: _,
@@ -766,7 +767,7 @@ impl Needs {
     }
 
     /// Only failures cause retries, and `Namespace::may_fail` covers those.
-    fn of_retries(retries: &Retries) -> Needs {
+    fn for_retries(retries: &Retries) -> Needs {
         let Retries {
             budget,
             // They concern the attempts of one operation.

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 
 /// Where an instant lies, relative to one or several incidents.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -74,7 +74,7 @@ impl ActiveTimes {
     }
 
     /// How much of an interval lies in each stage.
-    pub fn split(&self, interval: &Range<Time>) -> ByStage<Span> {
+    pub fn split(&self, interval: &Range<Time>) -> ByStage<Duration> {
         let first_start = self
             .periods
             .first()
@@ -84,7 +84,7 @@ impl ActiveTimes {
         let ended = self
             .periods
             .partition_point(|period| period.end <= interval.start);
-        let mut during = Span::ZERO;
+        let mut during = Duration::ZERO;
         for period in &self.periods[ended..] {
             if period.start >= interval.end {
                 break;
@@ -152,7 +152,7 @@ impl PhaseTimes {
     /// The instant before the end of the trial. What happens later belongs to its phases, because
     /// the incidents are cut at the end of the trial only to let the last operations end.
     pub fn last_instant(&self) -> Time {
-        self.duration.earlier_by(Span::from_nanos(1))
+        self.duration.earlier_by(Duration::from_nanos(1))
     }
 
     /// When the last incident ends; `None` if none occurs in this trial.
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
+        Time::ZERO + Duration::from_nanos(nanos)
     }
 
     /// Splitting an interval gives the same as asking for the stage of each of its instants.
@@ -176,7 +176,7 @@ mod tests {
         let periods = vec![at(15)..at(25), at(10)..at(20), at(3)..at(3), at(30)..at(32)];
         let active = ActiveTimes::new(periods);
         assert_eq!(
-            active.split(&(at(0)..at(40))).map(Span::as_nanos),
+            active.split(&(at(0)..at(40))).map(Duration::as_nanos),
             [10, 17, 13]
         );
 
@@ -187,7 +187,7 @@ mod tests {
                     counted[active.stage_at(at(instant)) as usize] += 1;
                 }
                 let split = active.split(&(at(start)..at(end)));
-                assert_eq!(split.map(Span::as_nanos), counted);
+                assert_eq!(split.map(Duration::as_nanos), counted);
             }
         }
     }

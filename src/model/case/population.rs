@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Time};
 
 use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::conflicts::Retries;
@@ -38,11 +38,11 @@ pub struct Population {
     /// The population whose `miss_writers` they are. Their streams then only estimate their rates.
     pub fills_misses_of: Option<PopulationIx>,
     /// Time between the get and the put of an update; 0 if `None`.
-    pub think: Option<Dist<Span>>,
+    pub think: Option<Dist<Duration>>,
     /// Time after which a written value expires; never if `None`.
-    pub expires: Option<Dist<Span>>,
+    pub expires: Option<Dist<Duration>>,
     /// One-way delay between a client and its location; 0 if `None`.
-    pub access_delay: Option<Dist<Span>>,
+    pub access_delay: Option<Dist<Duration>>,
     /// Their user sessions, if simulated.
     pub sessions: Option<UserSessions>,
     /// The session token of their users, if they have one.
@@ -50,7 +50,7 @@ pub struct Population {
     /// How failed operations are retried, if at all.
     pub retries: Option<Retries>,
     /// How long they wait for an answer; without limit if `None`.
-    pub timeout: Option<Span>,
+    pub timeout: Option<Duration>,
     /// When they send a second request for a slow read, if at all.
     pub hedge: Option<Hedge>,
 }

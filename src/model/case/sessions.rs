@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{LocationIx, Probability, Span};
+use edgelag_base::{Duration, LocationIx, Probability};
 
 /// How the users of a population move.
 #[derive(Clone, Debug)]
@@ -19,7 +19,7 @@ pub struct UserSessions {
     pub sticky: bool,
     /// For how long after the answer to a user's write the leader answers all reads of that user,
     /// past the caches; never if `None`.
-    pub primary_after_write: Option<Span>,
+    pub primary_after_write: Option<Duration>,
 }
 
 impl UserSessions {
@@ -38,7 +38,7 @@ pub struct Token {
     /// What happens to a read at a replica that is behind the token.
     pub when_behind: WhenBehind,
     /// Time after which such a read fails, from its arrival at the replica; none by default.
-    pub timeout: Option<Span>,
+    pub timeout: Option<Duration>,
     /// Which reads it holds back at a replica that follows a leader; default `log`.
     #[serde(default)]
     pub covers: TokenScope,

@@ -16,7 +16,7 @@ impl Case {
     /// Whether reads and writes have to be simulated together, in order of time. Otherwise all
     /// writes can be simulated before all reads, and their log fits into memory.
     pub fn needs_time_order(&self) -> bool {
-        let needs = Needs::of_case(self);
+        let needs = Needs::for_case(self);
         needs.has(Need::TimeOrder)
             || needs.has(Need::TimeOrderPerKey)
             || self.written_copies() > MAX_LOGGED_COPIES
@@ -35,19 +35,19 @@ impl Case {
     /// Whether a request for one key can remove other keys from a cache. If so, reads cannot be
     /// simulated key by key.
     pub fn keys_interact(&self) -> bool {
-        Needs::of_case(self).has(Need::KeysTogetherInCaches)
+        Needs::for_case(self).has(Need::KeysTogetherInCaches)
     }
 
     /// Whether one key can be simulated without the reads of all other keys. The writes of the
     /// other keys are still simulated.
     pub fn keys_are_independent(&self) -> bool {
-        let needs = Needs::of_case(self);
+        let needs = Needs::for_case(self);
         !needs.has(Need::TimeOrder) && !needs.has(Need::KeysTogetherInCaches)
     }
 
     /// The number of groups of keys, at most `threads`, whose operations can be simulated apart.
     pub fn key_groups(&self, threads: usize) -> usize {
-        let needs = Needs::of_case(self);
+        let needs = Needs::for_case(self);
         if needs.has(Need::KeysTogether) || needs.has(Need::KeysTogetherInCaches) {
             return 1;
         }

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use thiserror::Error;
 
 use edgelag_base::limits::COMPACT_TRACE_ROWS;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, SourceFile, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, SourceFile, Time};
 
 use super::{Case, Population};
 use crate::workload::{ArrivalProcess, CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows};
@@ -89,9 +89,9 @@ impl Trace {
 
     /// Converts a time as written in the file to the time in a trial; `None` if it is no time, or
     /// before the start. Also returns the period over which rows with this time are spread.
-    pub fn time_in_trial(&self, text: &str) -> Option<(Time, Span)> {
+    pub fn time_in_trial(&self, text: &str) -> Option<(Time, Duration)> {
         let at = self.reader.time_in_trial(text, self.start)?;
-        let spread = self.reader.resolution().unwrap_or(Span::ZERO);
+        let spread = self.reader.resolution().unwrap_or(Duration::ZERO);
         Some((at, spread))
     }
 
@@ -130,7 +130,7 @@ pub(crate) enum TraceCoupling {
 
 /// Lowers `shortest` to `span`, if that is given.
 #[inline]
-fn keep_shortest(shortest: &mut Option<Span>, span: Option<Span>) {
+fn keep_shortest(shortest: &mut Option<Duration>, span: Option<Duration>) {
     if let Some(span) = span {
         *shortest = Some(shortest.map_or(span, |shortest| shortest.min(span)));
     }
@@ -153,9 +153,9 @@ pub struct TraceCounts {
     /// Replayed rows that set when the written value expires.
     pub with_expiry: u64,
     /// The shortest TTL for caches that a replayed row sets.
-    pub shortest_ttl: Option<Span>,
+    pub shortest_ttl: Option<Duration>,
     /// The shortest time after which the value of a replayed row expires.
-    pub shortest_expiry: Option<Span>,
+    pub shortest_expiry: Option<Duration>,
     /// Start time of the last replayed row.
     pub last: Time,
     /// Start time of the last row after the end of the trial.
@@ -173,8 +173,8 @@ impl TraceCounts {
         key: u32,
         row: &TraceRow,
     ) {
-        let ttl = row.ttl.map_or(0, Span::as_nanos);
-        let expires = row.expires.map_or(0, Span::as_nanos);
+        let ttl = row.ttl.map_or(0, Duration::as_nanos);
+        let expires = row.expires.map_or(0, Duration::as_nanos);
 
         self.rows += 1;
         self.last = at;

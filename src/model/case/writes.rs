@@ -1,7 +1,7 @@
 //! The writes that reach a namespace, and how much they tell about its stale reads.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 
 use super::{Case, Namespace, Population, Sample, WRITE_KINDS};
 use crate::network::Leg;
@@ -33,12 +33,14 @@ impl Case {
     /// purge is lost matter. This is Kish's effective sample size, (Σ w a)² / Σ w a², for keys that
     /// are written at the rates w, and of which each write causes a stale reads.
     ///
-    /// With a sample, it is the rate in the measured stretches, where rare writes are more frequent.
+    /// With a sample, it is the rate in the measured windows, where rare writes are more
+    /// frequent.
     pub fn effective_write_rate(&self, index: NamespaceIx) -> Option<f64> {
         self.effective_rate_in(index, self.sample.as_deref())
     }
 
-    /// How many times as often a sample meets the writes that matter as the traffic does; at least 1.
+    /// How many times as often a sample meets the writes that matter as the traffic does; at least
+    /// 1.
     pub fn write_enrichment(&self, index: NamespaceIx) -> f64 {
         let rates = self
             .effective_write_rate(index)
@@ -59,8 +61,8 @@ impl Case {
         let hazard: f64 = self.lossy_purges(index).iter().map(|it| it.hazard).sum();
         let variance_of_losses = exposure.relative_variance(caches);
 
-        // The mean square of what one write does, if its mean is 1. A sample reduces it by having more
-        // of the rare writes and losses.
+        // The mean square of what one write does, if its mean is 1. A sample reduces it by having
+        // more of the rare writes and losses.
         let mean_square = |writes: f64| {
             let Some((sample, rare)) = sample.zip(sample.and_then(|it| it.rare_writes)) else {
                 return 1.0 + variance_of_losses;
@@ -137,7 +139,7 @@ struct Exposure {
 impl Exposure {
     fn new(case: &Case, namespace: &Namespace) -> Exposure {
         /// Keeps the mean exposure above zero in a network without delays.
-        const MIN_TRANSIT: Span = Span::from_nanos(1);
+        const MIN_TRANSIT: Duration = Duration::from_nanos(1);
 
         let origin = namespace.placement.at[0];
         let readers = namespace.visibility.readers.iter();
@@ -146,7 +148,7 @@ impl Exposure {
 
         let mut exposure = Exposure {
             ttl: 0.0,
-            until_purge: transits.fold(MIN_TRANSIT, Span::max).as_secs_f64(),
+            until_purge: transits.fold(MIN_TRANSIT, Duration::max).as_secs_f64(),
             loss: 0.0,
         };
         for tier in namespace.tiers() {
@@ -155,7 +157,7 @@ impl Exposure {
                 exposure.loss = 1.0;
                 continue;
             };
-            let delay = purge.delay.as_ref().map_or(Span::ZERO, Dist::median);
+            let delay = purge.delay.as_ref().map_or(Duration::ZERO, Dist::median);
             exposure.until_purge += (purge.batch.half() + delay).as_secs_f64();
             exposure.loss = exposure.loss.max(purge.loss.as_f64());
         }

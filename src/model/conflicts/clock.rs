@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::standard_normal;
-use edgelag_base::{LocationIx, Problem, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, Problem, RngStream, Time};
 
 use super::ConflictsSpec;
 
@@ -25,7 +25,7 @@ pub struct ClockSpec {
 
 impl ClockSpec {
     /// The difference that two clocks exceed within this time in about 3 of 1,000 trials.
-    pub fn usual_greatest_difference(&self, elapsed: Span) -> Span {
+    pub fn usual_greatest_difference(&self, elapsed: Duration) -> Duration {
         // Three standard deviations of the difference of two normal numbers.
         const DEVIATIONS: f64 = 3.0 * std::f64::consts::SQRT_2;
 
@@ -33,7 +33,7 @@ impl ClockSpec {
             Skew::Normal(deviation) => DEVIATIONS * nanos(deviation),
             Skew::Uniform(max) => 2.0 * nanos(max),
         };
-        Span::from_nanos_f64(by_skew + DEVIATIONS * self.drift_ppm.0 * PPM * nanos(elapsed))
+        Duration::from_nanos_f64(by_skew + DEVIATIONS * self.drift_ppm.0 * PPM * nanos(elapsed))
     }
 }
 
@@ -42,9 +42,9 @@ impl ClockSpec {
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Skew {
     /// Normal with mean 0 and this standard deviation.
-    Normal(Span),
+    Normal(Duration),
     /// Uniform, up to this offset in either direction.
-    Uniform(Span),
+    Uniform(Duration),
 }
 
 /// Which clock stamps a write.
@@ -252,7 +252,7 @@ impl Clocks {
     }
 }
 
-fn nanos(span: Span) -> f64 {
+fn nanos(span: Duration) -> f64 {
     span.as_nanos() as f64
 }
 
@@ -300,16 +300,16 @@ mod tests {
     const LOCATION: LocationIx = LocationIx(0);
 
     fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
+        Time::ZERO + Duration::from_nanos(nanos)
     }
 
     fn drifting_clock(duration: Time) -> Clocks {
         let spec = ConflictsSpec::Clock(ClockSpec {
-            skew: Skew::Normal(Span::from_nanos(1_000_000)),
+            skew: Skew::Normal(Duration::from_nanos(1_000_000)),
             drift_ppm: DriftPpm(1_000.0),
             whose: StampClock::Coordinator,
         });
-        let rng_streams = iter::once(RngStream::of_trial(0, 0));
+        let rng_streams = iter::once(RngStream::for_trial(0, 0));
 
         Clocks::new(&spec, rng_streams, Time::ZERO, duration, iter::empty()).unwrap()
     }

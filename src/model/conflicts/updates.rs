@@ -5,7 +5,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
 use edgelag_base::math::exp2;
-use edgelag_base::{Probability, Problem, Span, defaults};
+use edgelag_base::{Duration, Probability, Problem, defaults};
 
 /// How clients perform an update (get, change, put).
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
@@ -35,13 +35,13 @@ pub struct Retries {
     pub retries: u8,
     /// Wait before the first retry; default 0s.
     #[serde(default)]
-    pub backoff: Span,
+    pub backoff: Duration,
     /// How the wait grows with each further retry; it doubles by default.
     #[serde(default)]
     pub(crate) growth: Growth,
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
-    pub longest: Span,
+    pub longest: Duration,
     /// By how much each wait varies, uniformly in both directions: `"60%"` turns 125 ms into 50 to
     /// 200 ms. `true`, the default, is 100%. Without jitter, operations that fail together are also
     /// repeated together.
@@ -70,7 +70,7 @@ impl Retries {
     pub const MAX: u8 = 100;
 
     /// The longest wait if the scenario sets none.
-    pub fn default_longest() -> Span {
+    pub fn default_longest() -> Duration {
         defaults::seconds::<20>()
     }
 

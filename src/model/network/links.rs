@@ -6,7 +6,7 @@
 //! receiver of one message, except in a [`Route`].
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, Rng, RngStream, Span};
+use edgelag_base::{Duration, LocationIx, Rng, RngStream};
 
 use super::profile::Profile;
 use super::spec::Leg;
@@ -19,7 +19,7 @@ pub struct Route {
     /// The locations that respond; `None` for any.
     pub to: Option<Vec<LocationIx>>,
     /// The delays in the order of [`Leg::ALL`]; `None` for legs that the rule leaves as they are.
-    pub legs: [Option<Dist<Span>>; Leg::ALL.len()],
+    pub legs: [Option<Dist<Duration>>; Leg::ALL.len()],
 }
 
 /// The network of a case. It is the same in all trials, and for all seeds.
@@ -30,12 +30,12 @@ pub struct Route {
 pub struct Network {
     location_count: usize,
     /// The delay in one direction, by [`Network::pair_index`].
-    base_delays: Vec<Span>,
-    jitter: Option<Dist<Span>>,
+    base_delays: Vec<Duration>,
+    jitter: Option<Dist<Duration>>,
     /// The formula that gave the base delays; `None` if the scenario states them.
     profile: Option<Profile>,
     /// The delays that routes set.
-    route_delays: Vec<Dist<Span>>,
+    route_delays: Vec<Dist<Duration>>,
     /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
     route_delay_indices: Vec<Option<u16>>,
     /// Whether any of `route_delays` is half of a round trip. If false,
@@ -51,8 +51,8 @@ impl Network {
     /// overrides all other delays.
     pub fn new(
         location_count: usize,
-        round_trip: impl Fn(LocationIx, LocationIx) -> Span,
-        jitter: Option<Dist<Span>>,
+        round_trip: impl Fn(LocationIx, LocationIx) -> Duration,
+        jitter: Option<Dist<Duration>>,
         routes: Vec<Route>,
     ) -> Network {
         let mut base_delays = Vec::with_capacity(location_count * location_count);
@@ -129,12 +129,12 @@ impl Network {
 
     /// The base delay in one direction, without jitter.
     #[inline]
-    pub(crate) fn base(&self, from: LocationIx, to: LocationIx) -> Span {
+    pub(crate) fn base(&self, from: LocationIx, to: LocationIx) -> Duration {
         self.base_delays[self.pair_index(from, to)]
     }
 
     /// The sum of the base delays of both directions, which may differ.
-    pub fn base_round_trip(&self, from: LocationIx, to: LocationIx) -> Span {
+    pub fn base_round_trip(&self, from: LocationIx, to: LocationIx) -> Duration {
         self.base(from, to) + self.base(to, from)
     }
 
@@ -144,7 +144,7 @@ impl Network {
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
-    ) -> Span {
+    ) -> Duration {
         if leg.is_back() {
             self.base(responder, initiator)
         } else {
@@ -154,13 +154,19 @@ impl Network {
 
     /// How far `to` is from `from`, to sort locations by: the base round-trip time. `from` itself
     /// is nearer than all others, and has `None`.
-    pub fn distance(&self, from: LocationIx, to: LocationIx) -> Option<Span> {
+    pub fn distance(&self, from: LocationIx, to: LocationIx) -> Option<Duration> {
         (to != from).then(|| self.base_round_trip(from, to))
     }
 
     /// Draws the travel time of one message from its sender to its receiver.
     #[inline]
-    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
+    pub fn delay(
+        &self,
+        leg: Leg,
+        from: LocationIx,
+        to: LocationIx,
+        rng_stream: RngStream,
+    ) -> Duration {
         let link = self.link_delay(leg, from, to);
         match link.random {
             Some(random) => link.base + random.first_of(rng_stream),
@@ -180,7 +186,7 @@ impl Network {
 
         match route_delay {
             Some(delay) => LinkDelay {
-                base: Span::ZERO,
+                base: Duration::ZERO,
                 random: Some(delay),
             },
             None => LinkDelay {
@@ -191,16 +197,17 @@ impl Network {
     }
 
     /// The delay beyond the shortest of its link that at most one of this many `messages` exceeds.
-    pub fn rare_extra_delay(&self, messages: f64) -> Span {
+    pub fn rare_extra_delay(&self, messages: f64) -> Duration {
         let mut longest = 0;
         for delay in self.jitter.iter().chain(&self.route_delays) {
             let rare = delay.rare(messages).as_nanos();
             longest = longest.max(rare.saturating_sub(delay.least().as_nanos()));
         }
-        Span::from_nanos(longest)
+        Duration::from_nanos(longest)
     }
 
-    /// Identifies the delay that a route sets for a message from its sender to its receiver, if any.
+    /// Identifies the delay that a route sets for a message from its sender to its receiver, if
+    /// any.
     pub fn route_of_message(&self, leg: Leg, from: LocationIx, to: LocationIx) -> Option<usize> {
         if leg.is_back() {
             self.route_delay_index(leg, to, from)
@@ -216,7 +223,7 @@ impl Network {
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
-    ) -> Option<&Dist<Span>> {
+    ) -> Option<&Dist<Duration>> {
         let index = self.route_delay_index(leg, initiator, responder)?;
         Some(&self.route_delays[index])
     }
@@ -244,14 +251,14 @@ impl Network {
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
-    ) -> Option<Span> {
+    ) -> Option<Duration> {
         if let Some(delay) = self.route_delay(leg, initiator, responder) {
             return delay.as_constant();
         }
 
         let jitter = match &self.jitter {
             Some(jitter) => jitter.as_constant()?,
-            None => Span::ZERO,
+            None => Duration::ZERO,
         };
         Some(self.base_delay_of_leg(leg, initiator, responder) + jitter)
     }
@@ -263,7 +270,7 @@ impl Network {
         legs: [Leg; 2],
         initiator: LocationIx,
         responder: LocationIx,
-    ) -> Span {
+    ) -> Duration {
         let [request, response] = legs;
         self.median_delay(request, initiator, responder)
             + self.median_delay(response, initiator, responder)
@@ -275,18 +282,18 @@ impl Network {
         leg: Leg,
         initiator: LocationIx,
         responder: LocationIx,
-    ) -> Span {
+    ) -> Duration {
         match self.route_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
             None => self.base_delay_of_leg(leg, initiator, responder),
         }
     }
 
-    pub(super) fn jitter(&self) -> Option<&Dist<Span>> {
+    pub(super) fn jitter(&self) -> Option<&Dist<Duration>> {
         self.jitter.as_ref()
     }
 
-    pub(super) fn route_delays(&self) -> &[Dist<Span>] {
+    pub(super) fn route_delays(&self) -> &[Dist<Duration>] {
         &self.route_delays
     }
 
@@ -326,39 +333,39 @@ fn locations(count: usize) -> impl Iterator<Item = LocationIx> {
 /// The delay of messages of one leg between two locations.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkDelay<'a> {
-    base: Span,
+    base: Duration,
     /// Drawn and added for each message.
-    random: Option<&'a Dist<Span>>,
+    random: Option<&'a Dist<Duration>>,
 }
 
 impl LinkDelay<'_> {
     /// The fixed part of the travel time; no message is faster.
-    pub fn base(&self) -> Span {
+    pub fn base(&self) -> Duration {
         self.base
     }
 
     /// What each message takes in addition to [`LinkDelay::base`].
-    pub fn random_part(&self) -> Dist<Span> {
+    pub fn random_part(&self) -> Dist<Duration> {
         let random = self.random.cloned();
-        random.unwrap_or_else(|| Dist::constant(Span::ZERO))
+        random.unwrap_or_else(|| Dist::constant(Duration::ZERO))
     }
 
     /// The shortest travel time.
-    pub fn least(&self) -> Span {
-        self.base + self.random.map_or(Span::ZERO, Dist::least)
+    pub fn least(&self) -> Duration {
+        self.base + self.random.map_or(Duration::ZERO, Dist::least)
     }
 
     /// A travel time that at most one of this many `messages` exceeds.
-    pub fn rare(&self, messages: f64) -> Span {
+    pub fn rare(&self, messages: f64) -> Duration {
         self.base
             + self
                 .random
-                .map_or(Span::ZERO, |random| random.rare(messages))
+                .map_or(Duration::ZERO, |random| random.rare(messages))
     }
 
     /// Draws the travel time of one message.
     #[inline]
-    pub fn delay(&self, rng: &mut Rng) -> Span {
+    pub fn delay(&self, rng: &mut Rng) -> Duration {
         match self.random {
             Some(random) => self.base + random.sample(rng),
             None => self.base,

@@ -1,7 +1,7 @@
 //! Mean network delays, for estimates that need no simulation.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, Span};
+use edgelag_base::{Duration, LocationIx};
 
 use super::links::Network;
 use super::spec::Leg;
@@ -18,8 +18,8 @@ pub struct MeanDelays<'a> {
 impl<'a> MeanDelays<'a> {
     /// Computes the means. Random delays are clamped to `max`, because heavy tails
     /// may have no mean.
-    pub fn new(network: &'a Network, max: Span) -> MeanDelays<'a> {
-        let mean_seconds = |delay: &Dist<Span>| delay.clamped_mean(max) / 1e9;
+    pub fn new(network: &'a Network, max: Duration) -> MeanDelays<'a> {
+        let mean_seconds = |delay: &Dist<Duration>| delay.clamped_mean(max) / 1e9;
 
         MeanDelays {
             network,
@@ -54,8 +54,8 @@ mod tests {
     const A: LocationIx = LocationIx(0);
     const B: LocationIx = LocationIx(1);
 
-    fn millis(millis: u64) -> Span {
-        Span::from_nanos(millis * 1_000_000)
+    fn millis(millis: u64) -> Duration {
+        Duration::from_nanos(millis * 1_000_000)
     }
 
     fn assert_close(actual: f64, expected: f64) {

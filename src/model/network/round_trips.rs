@@ -6,12 +6,12 @@ use std::collections::btree_map::Entry;
 use csv::StringRecord;
 
 use edgelag_base::dist::{Dist, PercentileKey, Percentiles, Quantile};
-use edgelag_base::{Quantity, Span, parse_measured_nanos};
+use edgelag_base::{Duration, Quantity, parse_measured_nanos};
 
 /// Round-trip times by the names of both locations.
 #[derive(Clone, Debug, Default)]
 pub struct RoundTrips {
-    by_pair: BTreeMap<(String, String), Dist<Span>>,
+    by_pair: BTreeMap<(String, String), Dist<Duration>>,
 }
 
 /// One measured pair of a matrix.
@@ -79,14 +79,16 @@ impl RoundTrips {
     }
 
     /// A table of distributions by the names of both locations.
-    pub fn from_pairs(pairs: impl Iterator<Item = ((String, String), Dist<Span>)>) -> RoundTrips {
+    pub fn from_pairs(
+        pairs: impl Iterator<Item = ((String, String), Dist<Duration>)>,
+    ) -> RoundTrips {
         RoundTrips {
             by_pair: pairs.collect(),
         }
     }
 
     /// The round-trip time between two locations, whichever direction the table has.
-    pub fn between(&self, from: &str, to: &str) -> Option<&Dist<Span>> {
+    pub fn between(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
         self.in_direction(from, to)
             .or_else(|| self.in_direction(to, from))
     }
@@ -105,16 +107,16 @@ impl RoundTrips {
         RoundTrips { by_pair }
     }
 
-    fn in_direction(&self, from: &str, to: &str) -> Option<&Dist<Span>> {
+    fn in_direction(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
         self.by_pair.get(&(from.to_owned(), to.to_owned()))
     }
 }
 
 impl MeasuredPair {
     /// A constant for a single value, else a distribution through the percentiles.
-    fn distribution(&self) -> Result<Dist<Span>, MatrixError> {
+    fn distribution(&self) -> Result<Dist<Duration>, MatrixError> {
         if let [only] = self.percentiles[..] {
-            return Ok(Dist::constant(Span::from_base(only.value)));
+            return Ok(Dist::constant(Duration::from_base(only.value)));
         }
 
         let percentiles = Percentiles::new(self.percentiles.clone(), None).map_err(|reason| {

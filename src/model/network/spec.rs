@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_base::dist::Dist;
 
 use super::profile::Profile;
@@ -56,22 +56,22 @@ pub struct GeoSpec {
 #[serde(deny_unknown_fields)]
 pub struct LegsSpec {
     /// Request from a location to an upper cache or a coordinator.
-    pub(crate) request: Option<Dist<Span>>,
+    pub(crate) request: Option<Dist<Duration>>,
     /// Response to `request`.
-    pub(crate) response: Option<Dist<Span>>,
+    pub(crate) response: Option<Dist<Duration>>,
     /// Read request from a coordinator to a replica (R in the WARS model).
-    pub(crate) read_request: Option<Dist<Span>>,
+    pub(crate) read_request: Option<Dist<Duration>>,
     /// Response to `read_request` (S in the WARS model).
-    pub(crate) read_response: Option<Dist<Span>>,
+    pub(crate) read_response: Option<Dist<Duration>>,
     /// Write from a coordinator or primary to a replica (W in the WARS model).
-    pub(crate) write_request: Option<Dist<Span>>,
+    pub(crate) write_request: Option<Dist<Duration>>,
     /// Acknowledgement of `write_request` (A in the WARS model).
-    pub(crate) write_ack: Option<Dist<Span>>,
+    pub(crate) write_ack: Option<Dist<Duration>>,
 }
 
 impl LegsSpec {
     /// The legs in the order of [`Leg::ALL`].
-    pub fn into_legs(self) -> [Option<Dist<Span>>; Leg::ALL.len()] {
+    pub fn into_legs(self) -> [Option<Dist<Duration>>; Leg::ALL.len()] {
         [
             self.request,
             self.response,

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_base::{Duration, ReplicaIx, Time};
 
 use super::config::ConfigError;
 use super::context::PolicyContext;
@@ -20,7 +20,7 @@ pub struct Bounds {
     pub(crate) versions: Option<u32>,
     /// Maximum time since the first write that it lacks, and since its last contact with the
     /// leader; above 0s.
-    pub age: Option<Span>,
+    pub age: Option<Duration>,
     /// Who waits if a follower exceeds the bounds; by default nobody, because the leader answers.
     #[serde(default)]
     pub(crate) waits: WhoWaits,
@@ -57,7 +57,7 @@ impl Bounds {
             let problem = format!("`versions` must be 1 or more; {advice}");
             return Err(ConfigError::new("bounds", problem));
         }
-        if self.age == Some(Span::ZERO) {
+        if self.age == Some(Duration::ZERO) {
             let problem = format!("`age` must be longer than 0s; {advice}");
             return Err(ConfigError::new("bounds", problem));
         }

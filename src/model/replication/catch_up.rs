@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Rate, Span};
+use edgelag_base::{Duration, Rate};
 
 /// How a replica catches up after an outage, if the policy resends missed writes. Its servers store
 /// them whenever no request is waiting, and each is visible once stored. If the policy has a
@@ -41,14 +41,14 @@ impl CatchUp {
 
     /// Missed writes whose `lag` is not over yet follow later, in batches at this interval. One by
     /// one, they would be at most 5% earlier, and far slower to simulate.
-    pub fn batch_interval(lag: Span) -> Span {
-        Span::from_nanos(lag.as_nanos() / 20)
+    pub fn batch_interval(lag: Duration) -> Duration {
+        Duration::from_nanos(lag.as_nanos() / 20)
     }
 
     /// The time that a replica needs to receive this number of missed writes, without the round
     /// trip of its request.
-    pub fn transfer_time(self, writes: u64) -> Span {
+    pub fn transfer_time(self, writes: u64) -> Duration {
         let nanos = writes as f64 * 1e9 / self.rate.as_per_second();
-        Span::from_nanos_f64(nanos)
+        Duration::from_nanos_f64(nanos)
     }
 }

@@ -39,7 +39,7 @@ impl ConfigError {
     }
 
     /// An error that the diagnostic shows at the key `entry` of the table `field`.
-    pub(super) fn of_entry(
+    pub(super) fn for_entry(
         field: &'static str,
         entry: &str,
         problem: impl Into<String>,
@@ -51,7 +51,7 @@ impl ConfigError {
     }
 
     /// An error for which no single parameter is to blame.
-    pub(super) fn of_policy(problem: impl Into<String>) -> ConfigError {
+    pub(super) fn for_policy(problem: impl Into<String>) -> ConfigError {
         ConfigError {
             field: None,
             entry: None,

@@ -13,9 +13,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, defaults};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, defaults};
 
-use super::asker::Destination;
 use super::bounds::Bounds;
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
@@ -27,6 +26,7 @@ use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
+use super::requester::Destination;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// A replicated log with a leader and majority consensus, as in Raft.
@@ -38,12 +38,13 @@ pub struct ConsensusSpec {
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
-    /// Locations of replicas that vote, store the log and acknowledge writes, but serve no reads and
-    /// never lead, as in Spanner.
+    /// Locations of replicas that vote, store the log and acknowledge writes, but serve no reads
+    /// and never lead, as in Spanner.
     #[serde(default)]
     pub(crate) witnesses: Vec<String>,
     /// Locations of members that only vote in elections, as in MongoDB. They store nothing, so a
-    /// write needs a majority of all votes from the other voters, or all of those if they are fewer.
+    /// write needs a majority of all votes from the other voters, or all of those if they are
+    /// fewer.
     #[serde(default)]
     pub(crate) arbiters: Vec<String>,
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
@@ -52,25 +53,25 @@ pub struct ConsensusSpec {
     /// Election timeout; default 1s. A replica starts an election after one to two times this time
     /// without contact to the leader.
     #[serde(default = "defaults::seconds::<1>")]
-    pub(crate) election_timeout: Span,
+    pub(crate) election_timeout: Duration,
     /// Leader lease: how long the leader may answer reads alone after its last contact with a
     /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
     /// at once. Relevant only if faults isolate the leader.
-    pub(crate) lease: Option<Span>,
+    pub(crate) lease: Option<Duration>,
     /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
     /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
-    pub(crate) commit_notice: Span,
+    pub(crate) commit_notice: Duration,
     /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
     /// default 0s.
     #[serde(default)]
-    pub(crate) commit_wait: Span,
+    pub(crate) commit_wait: Duration,
     /// Replication lag: delay before a follower receives a write or the notice of its commit, in
     /// addition to the network delay; default none. It has this distribution at any rate of writes.
-    pub(crate) lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
     /// vote does not wait for this.
-    pub(crate) replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Duration>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
@@ -104,7 +105,7 @@ pub enum ConsensusRead {
     Local,
     /// By the nearest replica, from the state committed this long ago: reads at a closed timestamp.
     /// A replica that lacks the log up to that time waits for it.
-    Past(Span),
+    Past(Duration),
 }
 
 impl ConsensusSpec {
@@ -122,7 +123,7 @@ impl ConsensusSpec {
             return Err(ConfigError::new("lease", problem));
         }
 
-        if timeout == Span::ZERO {
+        if timeout == Duration::ZERO {
             let problem = "`election_timeout` must be longer than 0s";
             return Err(ConfigError::new("election_timeout", problem));
         }
@@ -227,7 +228,7 @@ impl Roles {
         } else {
             let first = placement.replicas().find(|&replica| can_lead(replica));
             first.ok_or_else(|| {
-                ConfigError::of_policy(
+                ConfigError::for_policy(
                     "no replica can lead: all are witnesses, learners or arbiters",
                 )
             })?
@@ -365,7 +366,7 @@ impl Consensus {
                 from: Participant::Coordinator,
                 to: Participant::Replica(voter),
                 message,
-                extra_delay: Span::ZERO,
+                extra_delay: Duration::ZERO,
                 delivery,
             });
         }
@@ -382,7 +383,7 @@ impl Consensus {
                 from: Participant::Coordinator,
                 to: Participant::Replica(follower),
                 message: Message::Store,
-                extra_delay: Span::ZERO,
+                extra_delay: Duration::ZERO,
                 delivery: Delivery::InOrder,
             });
         }
@@ -398,7 +399,7 @@ impl Consensus {
             return;
         }
 
-        if self.spec.commit_wait == Span::ZERO {
+        if self.spec.commit_wait == Duration::ZERO {
             self.commit(write, context);
         } else {
             context.start_timer(Timer::WaitOver, self.spec.commit_wait);
@@ -429,7 +430,8 @@ impl Consensus {
     /// Lets a follower that has put a write into its log vote for it.
     ///
     /// It serves the write once it has both stored it and learned of its commit. With a slow disk,
-    /// the commit notice comes first. `responded` has the followers where one of the two has happened.
+    /// the commit notice comes first. `responded` has the followers where one of the two has
+    /// happened.
     fn receive_write(
         &self,
         follower: ReplicaIx,
@@ -462,7 +464,8 @@ impl Consensus {
         }
         write.responded.insert(follower);
 
-        // If a fault has swallowed the write, the notice brings it along, but it must still be stored.
+        // If a fault has swallowed the write, the notice brings it along, but it must still be
+        // stored.
         if !write.needs_no_store.contains(follower) && !context.holds(follower, write) {
             let itself = Participant::Replica(follower);
             context.send(itself, itself, Message::Store);
@@ -665,7 +668,7 @@ impl Protocol for Consensus {
 
 /// Answers with the version committed `age` before the read arrived, as soon as the replica has the
 /// log up to that time.
-fn read_past(replica: ReplicaIx, age: Span, read: &Exchange, context: &mut PolicyContext) {
+fn read_past(replica: ReplicaIx, age: Duration, read: &Exchange, context: &mut PolicyContext) {
     let log = context.log();
     let target = log.as_of(read.begun.earlier_by(age));
 
@@ -682,7 +685,7 @@ fn respond(replica: ReplicaIx, message: Message, delivery: Delivery, context: &m
         from: Participant::Replica(replica),
         to: Participant::Coordinator,
         message,
-        extra_delay: Span::ZERO,
+        extra_delay: Duration::ZERO,
         delivery,
     });
 }

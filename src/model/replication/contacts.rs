@@ -7,7 +7,7 @@ use rand_distr::Poisson;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{ReplicaIx, Rng, RngStream, Span, Time, defaults};
+use edgelag_base::{Duration, ReplicaIx, Rng, RngStream, Time, defaults};
 
 use super::config::ConfigError;
 use super::exchange::Exchange;
@@ -19,7 +19,7 @@ use super::sampling::SelectionSampler;
 #[serde(deny_unknown_fields)]
 pub struct ContactsSpec {
     /// Interval between the contacts that a replica starts; above 0s.
-    pub(crate) every: Span,
+    pub(crate) every: Duration,
     /// Number of random other replicas per contact, from 1; default 1.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub(crate) fan_out: u16,
@@ -33,7 +33,7 @@ pub struct ContactsSpec {
     /// default unlimited. A replica forgets a delete when its tombstone expires. Another replica
     /// that has missed the delete can then give it the old value back. Replicas that merge never
     /// forget deletes.
-    pub(crate) tombstones: Option<Span>,
+    pub(crate) tombstones: Option<Duration>,
 }
 
 /// Direction of the data at a contact.
@@ -65,7 +65,7 @@ pub enum Timing {
 impl ContactsSpec {
     /// Checks the settings for contacts among this number of replicas.
     pub(super) fn check(&self, replica_count: u16) -> Result<(), ConfigError> {
-        if self.every == Span::ZERO {
+        if self.every == Duration::ZERO {
             return Err(ConfigError::new("every", "`every` must be longer than 0s"));
         }
 
@@ -100,14 +100,14 @@ impl ContactsSpec {
 
     /// Draws the time from the start of a period to a round of contacts. `initiator_stream` is the
     /// same in all periods, so it gives a replica its fixed offset.
-    fn draw_offset(&self, initiator_stream: RngStream, period_rng: &mut Rng) -> Span {
+    fn draw_offset(&self, initiator_stream: RngStream, period_rng: &mut Rng) -> Duration {
         let period_nanos = self.every.as_nanos();
         let nanos = match self.timing {
             Timing::InStep => 0,
             Timing::Spread => initiator_stream.rng().random_range(0..period_nanos),
             Timing::Poisson => period_rng.random_range(0..period_nanos),
         };
-        Span::from_nanos(nanos)
+        Duration::from_nanos(nanos)
     }
 
     /// Whether replicas drop tombstones, and so can take a deleted value back.
@@ -238,7 +238,7 @@ impl PeriodContacts {
         self.contacts.clear();
 
         let stream = namespace_stream.named("contacts");
-        let period_start = Time::of_period(period, spec.every);
+        let period_start = Time::from_period(period, spec.every);
 
         for initiator in (0..replica_count).map(ReplicaIx) {
             let label = u64::from(initiator.0);

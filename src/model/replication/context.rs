@@ -1,6 +1,6 @@
 //! The context in which a policy handles a message, and the steps that all policies are made of.
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
 use super::access::ReplicaAccess;
 use super::contacts::Contacts;
@@ -67,7 +67,7 @@ impl PolicyContext<'_> {
     }
 
     /// Starts a timer at the coordinator.
-    pub(super) fn start_timer(&mut self, timer: Timer, after: Span) {
+    pub(super) fn start_timer(&mut self, timer: Timer, after: Duration) {
         self.effects.push(Effect::StartTimer {
             at: Participant::Coordinator,
             after,

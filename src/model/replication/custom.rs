@@ -14,7 +14,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{LocationIx, ReplicaIx, RngStream, Span};
+use edgelag_base::{LocationIx, ReplicaIx, RngStream};
 
 use super::candidates::Candidates;
 use super::config::ConfigError;
@@ -176,13 +176,13 @@ impl Custom {
     ) -> Result<Custom, ConfigError> {
         let CustomSpec(name) = spec;
         let Some(policy) = policies.get(name) else {
-            return Err(ConfigError::of_policy(format!(
+            return Err(ConfigError::for_policy(format!(
                 "there is no policy {name:?}; a program adds its own with `Options::policy`"
             )));
         };
 
         if usize::from(placement.count()) > MAX_REPLICAS {
-            return Err(ConfigError::of_policy(format!(
+            return Err(ConfigError::for_policy(format!(
                 "a custom policy can have at most {MAX_REPLICAS} replicas"
             )));
         }
@@ -215,7 +215,7 @@ impl Custom {
     pub(super) fn candidates(&self, read: &Exchange, placement: &Placement) -> Vec<Candidates> {
         let mut quorums = Vec::new();
 
-        let streams = RngStream::of_trial(0, 0);
+        let streams = RngStream::for_trial(0, 0);
         let mut read = *read;
         for draw in 0..CANDIDATE_DRAWS {
             read.rng_stream = streams.substream(draw);
@@ -262,7 +262,7 @@ impl Custom {
                 from: sender,
                 to: Participant::Replica(ReplicaIx(receiver)),
                 message: Message::Store,
-                extra_delay: Span::from_nanos_f64(lag.as_nanos() as f64),
+                extra_delay: edgelag_base::Duration::from_nanos_f64(lag.as_nanos() as f64),
                 delivery: Delivery::Independent,
             });
         }

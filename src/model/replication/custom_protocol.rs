@@ -2,7 +2,6 @@
 
 use edgelag_base::{KeyId, LocationIx};
 
-use super::asker::Destination;
 use super::context::PolicyContext;
 use super::custom::Custom;
 use super::effect::{Message, Participant};
@@ -12,6 +11,7 @@ use super::placement::Placement;
 use super::protocol::Protocol;
 use super::quorum::ReadRepair;
 use super::read_plan::ReadPlan;
+use super::requester::Destination;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 impl Protocol for Custom {

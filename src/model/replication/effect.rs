@@ -1,7 +1,7 @@
 //! What a policy receives and what it can cause: messages between the participants of an exchange,
 //! timers, and the effects that the simulation carries out.
 
-use edgelag_base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 
 use super::log::{LogTarget, Position};
 
@@ -107,7 +107,7 @@ pub enum Effect {
         /// What the receiver is to do. The exchange supplies the key and the version.
         message: Message,
         /// Delay before sending, in addition to the network delay.
-        extra_delay: Span,
+        extra_delay: Duration,
         /// The order relative to other messages.
         delivery: Delivery,
     },
@@ -116,7 +116,7 @@ pub enum Effect {
         /// The participant that receives [`Message::Timer`].
         at: Participant,
         /// The time from now until it expires.
-        after: Span,
+        after: Duration,
         /// Distinguishes it from other timers of the exchange.
         timer: Timer,
     },
@@ -171,7 +171,7 @@ impl Effect {
             from,
             to,
             message,
-            extra_delay: Span::ZERO,
+            extra_delay: Duration::ZERO,
             delivery: Delivery::Independent,
         }
     }

@@ -3,9 +3,9 @@
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
 use super::access::ReplicaAccess;
-use super::asker::{Asker, Destination, Target};
 use super::effect::{Message, Participant};
 use super::replica_set::ReplicaSet;
+use super::requester::{Destination, Requester, Target};
 
 /// Whether an exchange reads or writes. Puts and deletes are both writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -27,8 +27,8 @@ pub struct Exchange {
     /// Determines the meaning of `version` and `needs_no_store`.
     pub kind: ExchangeKind,
     /// Where the request was sent from.
-    asker_location: LocationIx,
-    /// Which replica the asker has turned to.
+    requester_location: LocationIx,
+    /// Which replica the requester has turned to.
     pub(super) target: Target,
     /// The location of [`Participant::Coordinator`], with or without a replica. Change it only
     /// through [`Exchange::reroute`].
@@ -67,20 +67,20 @@ impl Exchange {
     pub(super) fn new(
         key: KeyId,
         kind: ExchangeKind,
-        asker: Asker,
+        requester: Requester,
         destination: Destination,
     ) -> Exchange {
-        // Without `..`: `Exchange::asker` must give back all that the asker has.
-        let Asker {
+        // Without `..`: `Exchange::requester` must give back all that the requester has.
+        let Requester {
             location,
             rng_stream,
             target,
-        } = asker;
+        } = requester;
 
         Exchange {
             key,
             kind,
-            asker_location: location,
+            requester_location: location,
             target,
             coordinator: destination.coordinator,
             replica: destination.replica,
@@ -98,9 +98,9 @@ impl Exchange {
 
     /// Who has sent the request. Its fields are stored one by one, which saves padding.
     #[inline]
-    pub(super) fn asker(&self) -> Asker {
-        Asker {
-            location: self.asker_location,
+    pub(super) fn requester(&self) -> Requester {
+        Requester {
+            location: self.requester_location,
             rng_stream: self.rng_stream,
             target: self.target,
         }

@@ -6,7 +6,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{NextPeriod, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{Duration, NextPeriod, ReplicaIx, RngStream, Time};
 
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
@@ -26,7 +26,7 @@ pub enum FanOut {
     Log,
     /// Each follower polls for new writes at this interval. The request of a poll takes no time in
     /// the model; only the response has a network delay. The metric `polls` counts the polls.
-    Pull(Span),
+    Pull(Duration),
     /// Along a tree, in log order: the source sends to this number of nearest followers, and each
     /// follower forwards to the same number of further followers.
     Tree(u16),
@@ -47,7 +47,7 @@ impl Propagator {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<Propagator, ConfigError> {
-        if fan_out == FanOut::Pull(Span::ZERO) {
+        if fan_out == FanOut::Pull(Duration::ZERO) {
             let problem = "the pull interval must be longer than 0s";
             return Err(ConfigError::new("fan_out", problem));
         }
@@ -65,7 +65,7 @@ impl Propagator {
             }
             for (name, own) in lags.per_replica {
                 if own.lag.is_some() {
-                    return Err(ConfigError::of_entry("per_replica", name, problem));
+                    return Err(ConfigError::for_entry("per_replica", name, problem));
                 }
             }
         }
@@ -111,23 +111,23 @@ impl Propagator {
 
     /// The time until followers lag as much as in steady state: one interval between transfers, and
     /// twice the mean lag. Lags count as at most `max`.
-    pub(super) fn typical_lag(&self, max: Span) -> Span {
+    pub(super) fn typical_lag(&self, max: Duration) -> Duration {
         self.interval() + self.lags.typical(max)
     }
 
     /// See [`Policy::longest_lag`](super::Policy::longest_lag).
-    pub(super) fn longest_lag(&self, longest: LongestOf) -> Span {
+    pub(super) fn longest_lag(&self, longest: LongestOf) -> Duration {
         if self.relays() {
-            return Span::MAX;
+            return Duration::MAX;
         }
         self.interval() + self.lags.longest(longest)
     }
 
     /// The time between two transfers.
-    const fn interval(&self) -> Span {
+    const fn interval(&self) -> Duration {
         match self.fan_out {
             FanOut::Pull(every) => every,
-            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
+            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Duration::ZERO,
         }
     }
 
@@ -145,7 +145,7 @@ impl Propagator {
             }
             FanOut::Log => {
                 for follower in followers {
-                    send_write(follower, Span::ZERO, Delivery::InOrder, context);
+                    send_write(follower, Duration::ZERO, Delivery::InOrder, context);
                 }
             }
             FanOut::Pull(every) => {
@@ -157,7 +157,7 @@ impl Propagator {
             }
             FanOut::Tree(width) => {
                 for child in children(source, source, width, placement) {
-                    send_write(child, Span::ZERO, Delivery::InOrder, context);
+                    send_write(child, Duration::ZERO, Delivery::InOrder, context);
                 }
             }
         }
@@ -184,7 +184,7 @@ impl Propagator {
                 from: Participant::Replica(replica),
                 to: Participant::Replica(child),
                 message: Message::Store,
-                extra_delay: Span::ZERO,
+                extra_delay: Duration::ZERO,
                 delivery: Delivery::InOrder,
             });
         }
@@ -192,7 +192,12 @@ impl Propagator {
 }
 
 /// Sends the write of an exchange from its coordinator to a follower.
-fn send_write(to: ReplicaIx, extra_delay: Span, delivery: Delivery, context: &mut PolicyContext) {
+fn send_write(
+    to: ReplicaIx,
+    extra_delay: Duration,
+    delivery: Delivery,
+    context: &mut PolicyContext,
+) {
     context.effects.push(Effect::Send {
         from: Participant::Coordinator,
         to: Participant::Replica(to),
@@ -205,7 +210,7 @@ fn send_write(to: ReplicaIx, extra_delay: Span, delivery: Delivery, context: &mu
 /// When the followers of a namespace poll. Each one has a random phase.
 #[derive(Clone, Copy, Debug)]
 pub struct PollTimer {
-    every: Span,
+    every: Duration,
 }
 
 impl PollTimer {
@@ -226,7 +231,7 @@ impl PollTimer {
         let stream = namespace_stream
             .named("pull")
             .substream(u64::from(follower.0));
-        let phase = Span::from_nanos(stream.rng().random_range(0..self.every.as_nanos()));
+        let phase = Duration::from_nanos(stream.rng().random_range(0..self.every.as_nanos()));
 
         // On a clock that is `phase` behind, polls are at the starts of periods.
         now.earlier_by(phase).next_period(self.every)

@@ -6,9 +6,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::math::log2;
-use edgelag_base::{KeyId, LocationIx, Span};
+use edgelag_base::{Duration, KeyId, LocationIx};
 
-use super::asker::Destination;
 use super::config::ConfigError;
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
@@ -19,6 +18,7 @@ use super::homes::Homes;
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::requester::Destination;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Gossip between replicas.
@@ -100,7 +100,7 @@ impl Protocol for Gossip {
 /// The time in which a write reaches most replicas. At best, each round of contacts doubles the
 /// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
 /// that, because some contacts reach replicas that already have the write.
-pub(super) fn typical_lag(every: Span, replica_count: u16) -> Span {
+pub(super) fn typical_lag(every: Duration, replica_count: u16) -> Duration {
     let rounds = 2.0 * log2(f64::from(replica_count));
-    Span::from_nanos_f64(rounds * every.as_nanos() as f64)
+    Duration::from_nanos_f64(rounds * every.as_nanos() as f64)
 }

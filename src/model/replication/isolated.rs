@@ -1,20 +1,20 @@
 //! Isolated writes: writes without concurrent operations. Their progress follows from message
 //! delays alone, so an observer can compute millions of them without events.
 
-use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_base::{Duration, ReplicaIx, Time};
 
 /// The delays of a message to a replica and of its answer.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaRoundTrip {
     /// From the coordinator to the replica.
-    pub out: Span,
+    pub out: Duration,
     /// Both ways together.
-    pub total: Span,
+    pub total: Duration,
 }
 
 impl ReplicaRoundTrip {
     /// The same round trip, if the message leaves `delay` later.
-    pub(super) fn delayed_by(self, delay: Span) -> ReplicaRoundTrip {
+    pub(super) fn delayed_by(self, delay: Duration) -> ReplicaRoundTrip {
         ReplicaRoundTrip {
             out: delay + self.out,
             total: delay + self.total,
@@ -59,7 +59,7 @@ impl IsolatedWrite {
     }
 
     /// Records that a replica applies the write `delay` later than it has stored it.
-    pub(super) fn apply_later(&mut self, replica: ReplicaIx, delay: Span) {
+    pub(super) fn apply_later(&mut self, replica: ReplicaIx, delay: Duration) {
         self.applied[replica] = self.applied[replica] + delay;
     }
 

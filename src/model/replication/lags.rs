@@ -9,31 +9,31 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{Duration, ReplicaIx};
 
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::exchange::Exchange;
 use super::placement::Placement;
 
 /// Says which value of a random lag counts as its longest.
-pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Span>) -> Span;
+pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
 
 /// The lags of one replica. They replace those that the policy sets for all replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplicaLagSpec {
     /// Delay before this replica receives a write; default the `lag` of the policy.
-    pub(crate) lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Duration>>,
     /// Time from receiving a write until this replica applies it; default the `replay_lag` of the
     /// policy.
-    pub(crate) replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Duration>>,
 }
 
 /// The lags as the parameters of a policy give them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LagParameters<'a> {
-    pub(super) lag: Option<&'a Dist<Span>>,
-    pub(super) replay_lag: Option<&'a Dist<Span>>,
+    pub(super) lag: Option<&'a Dist<Duration>>,
+    pub(super) replay_lag: Option<&'a Dist<Duration>>,
     pub(super) per_replica: &'a BTreeMap<String, ReplicaLagSpec>,
 }
 
@@ -50,7 +50,7 @@ pub enum LagStep {
 #[derive(Clone, Debug)]
 pub struct ReplicaLags {
     /// Replicas share a distribution unless they have their own.
-    distributions: Vec<Dist<Span>>,
+    distributions: Vec<Dist<Duration>>,
     replicas: Vec<LagsOfReplica>,
 }
 
@@ -80,7 +80,7 @@ impl ReplicaLags {
 
         let mut names = BTreeMap::new();
         for (name, own) in parameters.per_replica {
-            let error = |problem| ConfigError::of_entry("per_replica", name, problem);
+            let error = |problem| ConfigError::for_entry("per_replica", name, problem);
             let replicas = replicas_named(name, placement, find_location);
             if replicas.is_empty() {
                 return Err(error(format!(
@@ -112,8 +112,8 @@ impl ReplicaLags {
     }
 
     /// Keeps a distribution and returns its position, unless it is always zero.
-    fn add(&mut self, lag: &Dist<Span>) -> Option<usize> {
-        if lag.as_constant() == Some(Span::ZERO) {
+    fn add(&mut self, lag: &Dist<Duration>) -> Option<usize> {
+        if lag.as_constant() == Some(Duration::ZERO) {
             return None;
         }
         self.distributions.push(lag.clone());
@@ -121,7 +121,7 @@ impl ReplicaLags {
     }
 
     /// All distributions that replicas have.
-    pub fn distributions(&self) -> &[Dist<Span>] {
+    pub fn distributions(&self) -> &[Dist<Duration>] {
         &self.distributions
     }
 
@@ -146,9 +146,9 @@ impl ReplicaLags {
     }
 
     /// Draws the lag of a write that waits for no other write.
-    pub(super) fn draw(&self, step: LagStep, write: &Exchange, follower: ReplicaIx) -> Span {
+    pub(super) fn draw(&self, step: LagStep, write: &Exchange, follower: ReplicaIx) -> Duration {
         let Some(position) = self.position(step, follower) else {
-            return Span::ZERO;
+            return Duration::ZERO;
         };
 
         let stream = write.rng_stream.named(match step {
@@ -158,10 +158,10 @@ impl ReplicaLags {
         self.distributions[position].first_of(stream.substream(u64::from(follower.0)))
     }
 
-    /// The longest time that any follower can lag; [`Span::MAX`] if there is none.
-    pub(super) fn longest(&self, longest: LongestOf) -> Span {
+    /// The longest time that any follower can lag; [`Duration::MAX`] if there is none.
+    pub(super) fn longest(&self, longest: LongestOf) -> Duration {
         let most = |position: Option<usize>| {
-            position.map_or(Span::ZERO, |it| longest(&self.distributions[it]))
+            position.map_or(Duration::ZERO, |it| longest(&self.distributions[it]))
         };
         self.replicas
             .iter()
@@ -172,7 +172,7 @@ impl ReplicaLags {
 
     /// The time until followers lag as much as in steady state: twice the mean lag of the slowest
     /// one. Lags count as at most `max`.
-    pub(super) fn typical(&self, max: Span) -> Span {
+    pub(super) fn typical(&self, max: Duration) -> Duration {
         let means: Vec<f64> = self
             .distributions
             .iter()
@@ -184,6 +184,6 @@ impl ReplicaLags {
         for lags in &self.replicas {
             longest = longest.max(mean(lags.receive) + mean(lags.replay));
         }
-        Span::from_nanos_f64(2.0 * longest)
+        Duration::from_nanos_f64(2.0 * longest)
     }
 }

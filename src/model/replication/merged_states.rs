@@ -375,7 +375,7 @@ mod tests {
 
     /// All states that three replicas and their clients see during random writes and exchanges.
     fn random_states(seed: u64) -> (StateTable, Vec<MirroredState>) {
-        let stream = RngStream::of_trial(4, 0).named("states");
+        let stream = RngStream::for_trial(4, 0).named("states");
         let mut rng = stream.substream(seed).rng();
 
         let initial = MirroredState {
@@ -433,7 +433,7 @@ mod tests {
     fn joins_form_a_semilattice() {
         for seed in 0..40 {
             let (mut table, seen) = random_states(seed);
-            let mut rng = RngStream::of_trial(4, 1).substream(seed).rng();
+            let mut rng = RngStream::for_trial(4, 1).substream(seed).rng();
 
             for _ in 0..300 {
                 let a = pick(&seen, &mut rng).version;

@@ -24,7 +24,6 @@ mod replica_set;
 mod replicas;
 
 // The interface between the simulation and the policies.
-mod asker;
 mod candidates;
 mod config;
 mod context;
@@ -35,6 +34,7 @@ mod policy;
 mod properties;
 mod protocol;
 mod read_plan;
+mod requester;
 mod route;
 mod traits;
 
@@ -63,7 +63,6 @@ mod store_repair;
 mod stores;
 
 pub use access::{ReadJoins, ReplicaAccess};
-pub use asker::{Asker, StrongRead};
 pub use bounds::Bounds;
 pub use candidates::Candidates;
 pub use catch_up::CatchUp;
@@ -91,6 +90,7 @@ pub use quorum::{Coordinator, Quorum, QuorumSizes, QuorumSpec, Scope, majority};
 pub use read_plan::{Coupling, ReadPath};
 pub use replica_set::ReplicaSet;
 pub use replicas::Replicas;
+pub use requester::{Requester, StrongRead};
 pub use route::{PossibleRoute, Route};
 pub use single::{Single, SingleSpec};
 pub use stores::{Ack, Stores, StoresSpec};

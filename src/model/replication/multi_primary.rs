@@ -8,9 +8,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
-use super::asker::Destination;
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
@@ -20,6 +19,7 @@ use super::lags::{LagParameters, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::requester::Destination;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// Multi-primary replication: every replica accepts writes.
@@ -31,11 +31,11 @@ pub struct MultiPrimarySpec {
     pub fan_out: FanOut,
     /// Replication lag: delay before another replica receives a write, in addition to the network
     /// delay; default none. It has this distribution at any rate of writes.
-    pub(crate) lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from accepting or receiving a write until reads at that replica find it;
     /// default none. With it, a replica can miss a write that it has just acknowledged, like a
     /// region of DynamoDB, whose reads go to any of three zones.
-    pub(crate) replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Duration>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,

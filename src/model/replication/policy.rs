@@ -6,7 +6,6 @@ use serde::{Deserialize, Deserializer};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
-use super::asker::{Asker, Destination};
 use super::config::ConfigError;
 use super::consensus::{Consensus, ConsensusSpec};
 use super::context::PolicyContext;
@@ -22,6 +21,7 @@ use super::primary_backup::{PrimaryBackup, PrimaryBackupSpec};
 use super::protocol::Protocol;
 use super::quorum::{Coordinator, Quorum, QuorumSpec};
 use super::read_plan::ReadPlan;
+use super::requester::{Destination, Requester};
 use super::single::{Single, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 use super::traits::Traits;
@@ -216,12 +216,12 @@ impl Policy {
         &self,
         kind: ExchangeKind,
         key: KeyId,
-        asker: Asker,
+        requester: Requester,
         placement: &Placement,
     ) -> Destination {
-        let from = asker.location;
+        let from = requester.location;
         dispatch!(&self.kind, protocol => {
-            asker.choose(protocol.destinations(kind, key, from, placement))
+            requester.choose(protocol.destinations(kind, key, from, placement))
         })
     }
 

@@ -4,7 +4,6 @@ use rand::RngExt;
 
 use edgelag_base::{KeyId, ReplicaIx};
 
-use super::asker::Target;
 use super::candidates::Candidates;
 use super::exchange::Exchange;
 use super::homes::Homes;
@@ -12,6 +11,7 @@ use super::placement::Placement;
 use super::quorum::regions::Regions;
 use super::quorum::spec::{ReadsTo, majority};
 use super::replica_set::ReplicaSet;
+use super::requester::Target;
 use super::sampling::SelectionSampler;
 
 /// The replicas that a coordinator can ask: the key's home replicas, or those in its own region.
@@ -350,8 +350,8 @@ mod tests {
     use edgelag_base::{LocationIx, Rng, RngStream, Time};
 
     use super::*;
-    use crate::replication::asker::{Asker, Destination};
     use crate::replication::exchange::ExchangeKind;
+    use crate::replication::requester::{Destination, Requester};
 
     const REPLICAS: u16 = 6;
     const COORDINATOR: LocationIx = LocationIx(0);
@@ -413,7 +413,7 @@ mod tests {
 
     #[test]
     fn candidates_are_the_replicas_that_some_stream_asks() {
-        let stream = RngStream::of_trial(0, 0);
+        let stream = RngStream::for_trial(0, 0);
         let mut rng = stream.rng();
 
         for key in (0..600).map(KeyId) {
@@ -427,11 +427,11 @@ mod tests {
             };
             let hedges = rng.random_bool(0.5);
             let read_with = |label| {
-                let asker = Asker::new(COORDINATOR, stream.substream(label));
+                let requester = Requester::new(COORDINATOR, stream.substream(label));
                 Exchange::new(
                     key,
                     ExchangeKind::Read,
-                    asker,
+                    requester,
                     Destination::coordinator(COORDINATOR),
                 )
             };

@@ -8,9 +8,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, Time};
 
-use super::asker::Destination;
 use super::bounds::Bounds;
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
@@ -23,10 +22,11 @@ use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
+use super::requester::Destination;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
-const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
+const ACK_TIMEOUT: Duration = Duration::from_nanos(1_000_000_000);
 
 /// Primary-backup replication.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -45,10 +45,10 @@ pub struct PrimaryBackupSpec {
     pub fan_out: FanOut,
     /// Replication lag: delay before a backup receives a write, in addition to the network delay;
     /// default none. It has this distribution at any rate of writes.
-    pub(crate) lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
     /// default none. Backups apply writes in the order in which they have received them.
-    pub(crate) replay_lag: Option<Dist<Span>>,
+    pub(crate) replay_lag: Option<Dist<Duration>>,
     /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
@@ -59,15 +59,15 @@ pub struct PrimaryBackupSpec {
     /// tables of CockroachDB; default 0s. The write commits when that time has come and its backups
     /// have acknowledged it.
     #[serde(default)]
-    pub(crate) lead_time: Span,
+    pub(crate) lead_time: Duration,
     /// Failover delay: when the primary has been down or cut off for this time, the nearest backup
     /// on the other side becomes the primary; default never. Writes that the new primary lacks are
     /// lost. An old primary that is cut off goes on accepting writes, and loses them when it
     /// reaches the new one.
-    pub(crate) promote_after: Option<Span>,
+    pub(crate) promote_after: Option<Duration>,
     /// Fencing: a primary that has been cut off for this time refuses writes, as with
     /// `min-replicas-max-lag` of Redis or `ttl` of Patroni; default never.
-    pub(crate) fence_after: Option<Span>,
+    pub(crate) fence_after: Option<Duration>,
     /// Whether a primary that has lost its disk, and was not replaced, serves again at once without
     /// its data, and its backups copy it, as in Redis without persistence. By default it copies its
     /// backups first.
@@ -169,7 +169,7 @@ impl PrimaryBackupSpec {
                     "`{name}` is the primary, and without `promote_after` it never lags; name a \
                      backup"
                 );
-                return Err(ConfigError::of_entry("per_replica", name, problem));
+                return Err(ConfigError::for_entry("per_replica", name, problem));
             }
         }
 
@@ -240,9 +240,9 @@ pub struct PrimaryBackup {
     read_from: ReadFrom,
     acknowledge: Acknowledge,
     propagator: Propagator,
-    lead_time: Span,
-    promote_after: Option<Span>,
-    fence_after: Option<Span>,
+    lead_time: Duration,
+    promote_after: Option<Duration>,
+    fence_after: Option<Duration>,
     wipes_backups: bool,
     bounds: Option<Bounds>,
 }
@@ -333,7 +333,7 @@ impl PrimaryBackup {
             NeededBackups::Exactly(_) => self.try_commit(write, context),
             NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
-        if self.lead_time > Span::ZERO {
+        if self.lead_time > Duration::ZERO {
             context.start_timer(Timer::WaitOver, self.lead_time);
         }
 
@@ -403,7 +403,7 @@ impl PrimaryBackup {
         self.propagator.is_direct()
             && self.bounds.is_none()
             && matches!(self.needed_backups, NeededBackups::Exactly(_))
-            && self.lead_time == Span::ZERO
+            && self.lead_time == Duration::ZERO
     }
 
     pub(super) fn compute_isolated_write(

@@ -4,9 +4,8 @@
 //! adds nothing here. Matches have no wildcard arms: a new trait variant must answer each question.
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, Span};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
-use super::asker::StrongRead;
 use super::bounds::Bounds;
 use super::contacts::ContactsSpec;
 use super::effect::Message;
@@ -19,6 +18,7 @@ use super::placement::Placement;
 use super::policy::Policy;
 use super::quorum::majority;
 use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
+use super::requester::StrongRead;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Writer};
 use crate::hedge_delay::HedgeAfter;
 
@@ -147,7 +147,7 @@ impl Policy {
 
     /// How long a partitioned leader keeps accepting writes; `None` if it never stops.
     #[inline]
-    pub fn fence_after(&self) -> Option<Span> {
+    pub fn fence_after(&self) -> Option<Duration> {
         self.leadership()?.fence_after
     }
 
@@ -159,7 +159,7 @@ impl Policy {
 
     /// The time from a commit until the leader sends the notice of it.
     #[inline]
-    pub fn commit_notice(&self) -> Span {
+    pub fn commit_notice(&self) -> Duration {
         self.leadership()
             .and_then(|leader| leader.commit_notice)
             .unwrap_or_default()
@@ -234,7 +234,7 @@ impl Policy {
         match &self.traits.propagation {
             Propagation::None | Propagation::Direct { .. } => false,
             Propagation::Followers(propagator) => {
-                propagator.delays() || self.commit_notice() > Span::ZERO
+                propagator.delays() || self.commit_notice() > Duration::ZERO
             }
             Propagation::Lossy(_) | Propagation::Gossip { .. } | Propagation::Opaque => true,
         }
@@ -268,44 +268,44 @@ impl Policy {
     /// The time until replicas lag as much as in steady state, without network delays. Random lags
     /// count as at most `max`, so that a heavy tail has a mean.
     #[inline]
-    pub fn typical_lag(&self, replica_count: u16, max: Span) -> Span {
+    pub fn typical_lag(&self, replica_count: u16, max: Duration) -> Duration {
         match &self.traits.propagation {
             Propagation::Followers(propagator) => propagator.typical_lag(max),
             Propagation::Gossip { every } => gossip::typical_lag(*every, replica_count),
             Propagation::None
             | Propagation::Direct { .. }
             | Propagation::Lossy(_)
-            | Propagation::Opaque => Span::ZERO,
+            | Propagation::Opaque => Duration::ZERO,
         }
     }
 
     /// The longest time from a commit until all replicas have the write, without faults and network
-    /// delays; [`Span::MAX`] if none is known.
+    /// delays; [`Duration::MAX`] if none is known.
     #[inline]
-    pub fn longest_lag(&self) -> Span {
+    pub fn longest_lag(&self) -> Duration {
         match &self.traits.propagation {
-            Propagation::None => Span::ZERO,
+            Propagation::None => Duration::ZERO,
             Propagation::Followers(propagator) => propagator.longest_lag(&Dist::most),
             Propagation::Direct { .. }
             | Propagation::Lossy(_)
             | Propagation::Gossip { .. }
-            | Propagation::Opaque => Span::MAX,
+            | Propagation::Opaque => Duration::MAX,
         }
     }
 
     /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.
     #[inline]
-    pub fn rare_lag(&self, writes: f64) -> Span {
+    pub fn rare_lag(&self, writes: f64) -> Duration {
         match &self.traits.propagation {
             Propagation::None
             | Propagation::Direct {
                 reaches_all: true,
                 skips_replicas: false,
-            } => Span::ZERO,
+            } => Duration::ZERO,
             Propagation::Lossy(repair) => repair.rare_lag(writes),
             Propagation::Followers(propagator) => propagator.longest_lag(&|lag| lag.rare(writes)),
             Propagation::Direct { .. } | Propagation::Gossip { .. } | Propagation::Opaque => {
-                Span::MAX
+                Duration::MAX
             }
         }
     }
@@ -314,8 +314,8 @@ impl Policy {
 /// How replicas recover missed writes.
 impl Policy {
     /// The time after which a replica has nearly all writes that it has missed without a fault;
-    /// [`Span::MAX`] if only reads and further writes repair them.
-    pub fn time_to_repair(&self) -> Span {
+    /// [`Duration::MAX`] if only reads and further writes repair them.
+    pub fn time_to_repair(&self) -> Duration {
         const MISSED_WRITES: f64 = 1_000.0;
         /// Each round of anti-entropy repairs about half of what is left, or more.
         const ROUNDS: u64 = 10;
@@ -325,14 +325,14 @@ impl Policy {
             Propagation::Direct {
                 skips_replicas: true,
                 ..
-            } => self.anti_entropy().map_or(Span::MAX, |contacts| {
-                Span::from_nanos(contacts.every.as_nanos().saturating_mul(ROUNDS))
+            } => self.anti_entropy().map_or(Duration::MAX, |contacts| {
+                Duration::from_nanos(contacts.every.as_nanos().saturating_mul(ROUNDS))
             }),
             Propagation::None
             | Propagation::Direct { .. }
             | Propagation::Followers(_)
             | Propagation::Gossip { .. }
-            | Propagation::Opaque => Span::ZERO,
+            | Propagation::Opaque => Duration::ZERO,
         }
     }
 
@@ -402,10 +402,10 @@ impl Policy {
 
     /// The longest time after its return until a replica gets its hints; zero without hints.
     #[inline]
-    pub fn wait_for_hints(&self) -> Span {
+    pub fn wait_for_hints(&self) -> Duration {
         match &self.traits.recovery {
-            Recovery::CatchUp => Span::ZERO,
-            Recovery::Repair { hint_delay, .. } => hint_delay.unwrap_or(Span::ZERO),
+            Recovery::CatchUp => Duration::ZERO,
+            Recovery::Repair { hint_delay, .. } => hint_delay.unwrap_or(Duration::ZERO),
         }
     }
 
@@ -485,7 +485,7 @@ impl Policy {
 
     /// How old the state is that reads return, if they read the past.
     #[inline]
-    pub fn age_of_reads(&self) -> Option<Span> {
+    pub fn age_of_reads(&self) -> Option<Duration> {
         match self.traits.reads.steps()? {
             ReadSteps::LookBack(age) => Some(age),
             ReadSteps::CheckBounds(_)
@@ -513,7 +513,7 @@ impl Policy {
 
     /// The age beyond which no read misses a write in the log, if staleness bounds promise one.
     #[inline]
-    pub fn max_age(&self) -> Option<Span> {
+    pub fn max_age(&self) -> Option<Duration> {
         self.bounds()?.age
     }
 }

@@ -2,11 +2,11 @@
 
 use edgelag_base::{KeyId, LocationIx};
 
-use super::asker::Destination;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
+use super::requester::Destination;
 use super::traits::Traits;
 
 /// The behaviour of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,

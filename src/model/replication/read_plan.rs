@@ -3,7 +3,7 @@
 //! A policy declares one [`ReadPlan`]. Both the messages of a read and the assumptions of the fast
 //! paths and observers follow from it, so they cannot disagree.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 
 use super::bounds::Bounds;
 use super::first_of::FirstOf;
@@ -33,7 +33,7 @@ pub(super) enum ReadSteps {
     /// Asks the leader what has committed, and waits until it has applied all of that.
     SyncWithLeader,
     /// Looks up the version that was current this long ago, waiting for the log if necessary.
-    LookBack(Span),
+    LookBack(Duration),
 }
 
 impl ReadPlan {

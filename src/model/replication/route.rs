@@ -10,12 +10,12 @@
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream};
 
-use super::asker::{Asker, Destination, StrongRead, Target};
 use super::candidates::Candidates;
 use super::exchange::{Exchange, ExchangeKind};
 use super::placement::Placement;
 use super::policy::Policy;
 use super::read_plan::ReadPlan;
+use super::requester::{Destination, Requester, StrongRead, Target};
 use super::traits::Copies;
 
 /// Where one request goes, as long as the placement stays the same.
@@ -25,7 +25,7 @@ pub struct Route<'a> {
     placement: &'a Placement,
     kind: ExchangeKind,
     key: KeyId,
-    asker: Asker,
+    requester: Requester,
     destination: Destination,
 }
 
@@ -46,7 +46,7 @@ impl Policy {
         &'a self,
         kind: ExchangeKind,
         key: KeyId,
-        asker: Asker,
+        requester: Requester,
         placement: &'a Placement,
     ) -> Route<'a> {
         Route {
@@ -54,8 +54,8 @@ impl Policy {
             placement,
             kind,
             key,
-            asker,
-            destination: self.destination(kind, key, asker, placement),
+            requester,
+            destination: self.destination(kind, key, requester, placement),
         }
     }
 
@@ -67,7 +67,7 @@ impl Policy {
             placement,
             kind: exchange.kind,
             key: exchange.key,
-            asker: exchange.asker(),
+            requester: exchange.requester(),
             destination: Destination {
                 coordinator: exchange.coordinator,
                 replica: exchange.replica,
@@ -83,8 +83,8 @@ impl Policy {
         location: LocationIx,
         placement: &'a Placement,
     ) -> Vec<PossibleRoute<'a>> {
-        let asker = Asker::new(location, RngStream::of_trial(0, 0));
-        let any_route = self.route(kind, KeyId(0), asker, placement);
+        let requester = Requester::new(location, RngStream::for_trial(0, 0));
+        let any_route = self.route(kind, KeyId(0), requester, placement);
 
         match &self.traits.copies {
             Copies::AtHome(homes) => {
@@ -148,7 +148,7 @@ impl<'a> Route<'a> {
     /// Visits each route that the policy could have drawn for this request. All are equally likely.
     #[inline]
     pub fn for_each_alternative(self, mut visit: impl FnMut(Route<'a>)) {
-        let from = self.asker.location;
+        let from = self.requester.location;
         self.policy
             .for_each_destination(self.kind, self.key, from, self.placement, |to| {
                 visit(self.to(to));
@@ -168,7 +168,7 @@ impl<'a> Route<'a> {
     /// of a write.
     #[inline]
     pub fn exchange(&self) -> Exchange {
-        Exchange::new(self.key, self.kind, self.asker, self.destination)
+        Exchange::new(self.key, self.kind, self.requester, self.destination)
     }
 
     /// The route of another request that goes to the same coordinator and serving replica. Which
@@ -177,18 +177,18 @@ impl<'a> Route<'a> {
     #[must_use]
     pub fn for_request(mut self, key: KeyId, rng_stream: RngStream) -> Route<'a> {
         self.key = key;
-        self.asker.rng_stream = rng_stream;
+        self.requester.rng_stream = rng_stream;
         self
     }
 
-    /// The route of the same request if its asker sends it again now.
+    /// The route of the same request if its requester sends it again now.
     #[must_use]
     pub fn renewed(self) -> Route<'a> {
-        match self.asker.target {
+        match self.requester.target {
             Target::Leader => self.via_leader(),
-            Target::Majority => self.to(self.destination_from(self.asker.location)),
+            Target::Majority => self.to(self.destination_from(self.requester.location)),
             Target::Usual | Target::Fixed => {
-                let destination = self.destination_from(self.asker.location);
+                let destination = self.destination_from(self.requester.location);
                 self.to(destination).with_target(Target::Usual)
             }
         }
@@ -197,10 +197,10 @@ impl<'a> Route<'a> {
     /// The route on which the coordinator passes the request on; `None` if it serves the request.
     pub fn forwarded(self) -> Option<Route<'a>> {
         let here = self.coordinator();
-        // Only a leader may accept a write, even if the asker has not learnt of its successor.
+        // Only a leader may accept a write, even if the requester has not learnt of its successor.
         let is_write_in_split =
             self.kind == ExchangeKind::Write && !self.placement.believed_leaders.is_empty();
-        match self.asker.target {
+        match self.requester.target {
             Target::Majority => {}
             Target::Usual if !is_write_in_split => {}
             Target::Usual | Target::Leader => {
@@ -212,11 +212,11 @@ impl<'a> Route<'a> {
         if self.is_possible_from(here) {
             return None;
         }
-        if !self.is_possible_from(self.asker.location) {
+        if !self.is_possible_from(self.requester.location) {
             return Some(self.renewed());
         }
 
-        // The asker knows no better replica, but one that cannot serve may know one.
+        // The requester knows no better replica, but one that cannot serve may know one.
         let replica = self.serving_replica()?;
         let better = self.to(self.destination_from(here));
         if self.placement.is_known_down(here, replica) {
@@ -226,10 +226,14 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The route of a read that was sent back to its asker, who now turns to `replica`.
+    /// The route of a read that was sent back to its requester, who now turns to `replica`.
     #[must_use]
     pub fn redirected_to(self, replica: ReplicaIx) -> Route<'a> {
-        if self.policy.leader_for(self.asker.location, self.placement) == Some(replica) {
+        if self
+            .policy
+            .leader_for(self.requester.location, self.placement)
+            == Some(replica)
+        {
             return self.via_leader();
         }
 
@@ -249,10 +253,10 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The route of a read whose asker turns to the current leader, if the policy has one.
+    /// The route of a read whose requester turns to the current leader, if the policy has one.
     #[must_use]
     pub fn via_leader(self) -> Route<'a> {
-        self.via_leader_for(self.asker.location)
+        self.via_leader_for(self.requester.location)
     }
 
     /// The route to the replica that a location believes to lead.
@@ -272,7 +276,10 @@ impl<'a> Route<'a> {
 
         // With `random-backup`, the primary is no destination, but it is the last resort.
         there.is_possible_from(location)
-            || self.policy.leader_for(self.asker.location, self.placement) == Some(replica)
+            || self
+                .policy
+                .leader_for(self.requester.location, self.placement)
+                == Some(replica)
     }
 
     /// The routes to the replicas that have these shares of the requests, unless a share is 0.
@@ -289,9 +296,9 @@ impl<'a> Route<'a> {
 
     /// Where the request would go if it were sent from `location`.
     fn destination_from(&self, location: LocationIx) -> Destination {
-        let asker = self.asker.moved_to(location);
+        let requester = self.requester.moved_to(location);
         self.policy
-            .destination(self.kind, self.key, asker, self.placement)
+            .destination(self.kind, self.key, requester, self.placement)
     }
 
     /// Whether a request that is sent from `location` now can reach the same coordinator.
@@ -310,7 +317,7 @@ impl<'a> Route<'a> {
     }
 
     fn with_target(mut self, target: Target) -> Route<'a> {
-        self.asker.target = target;
+        self.requester.target = target;
         self
     }
 
@@ -329,6 +336,6 @@ impl Exchange {
     pub fn reroute(&mut self, route: Route) {
         self.coordinator = route.coordinator();
         self.replica = route.serving_replica();
-        self.target = route.asker.target;
+        self.target = route.requester.target;
     }
 }

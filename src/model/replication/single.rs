@@ -6,7 +6,6 @@ use serde::Deserialize;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
-use super::asker::Destination;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
@@ -15,6 +14,7 @@ use super::key_homes::{KeyHomes, KeyOrigins};
 use super::placement::Placement;
 use super::protocol::Protocol;
 use super::read_plan::ReadPlan;
+use super::requester::Destination;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
 /// A single copy of each key.
@@ -53,7 +53,7 @@ impl Single {
             let problem = format!(
                 "`single` needs exactly one replica, or `per_key = true`; the namespace has {count}"
             );
-            return Err(ConfigError::of_policy(problem));
+            return Err(ConfigError::for_policy(problem));
         }
 
         Ok(Single {

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Probability, ReplicaIx, RngStream, Span};
+use edgelag_base::{Duration, Probability, ReplicaIx, RngStream};
 
 use super::config::ConfigError;
 use super::exchange::Exchange;
@@ -28,10 +28,10 @@ pub(crate) struct Repair {
     /// Probability that a store misses a write, independently for each store and write.
     pub(crate) missed: Probability,
     /// Delay after which a retry queue delivers a missed write.
-    pub(crate) after: Option<Dist<Span>>,
+    pub(crate) after: Option<Dist<Duration>>,
     /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
     /// at a fixed, random offset within the interval.
-    pub(crate) crawler: Option<Span>,
+    pub(crate) crawler: Option<Duration>,
     /// Read repair: whether a read that finds different versions sends the newest one to the other
     /// stores; default false. Requires `read = "race"`.
     #[serde(default)]
@@ -41,7 +41,7 @@ pub(crate) struct Repair {
 impl Repair {
     /// Checks that missed writes are delivered in the end, and that read repair can work.
     pub(super) fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
-        if self.crawler == Some(Span::ZERO) {
+        if self.crawler == Some(Duration::ZERO) {
             let problem = "`crawler` must be longer than 0s";
             return Err(ConfigError::new("repair", problem));
         }
@@ -70,15 +70,15 @@ impl Repair {
     }
 
     /// See [`Policy::rare_lag`](super::Policy::rare_lag).
-    pub(super) fn rare_lag(&self, writes: f64) -> Span {
+    pub(super) fn rare_lag(&self, writes: f64) -> Duration {
         self.time_to_repair(writes * self.missed.as_f64())
     }
 
     /// The time within which all but about one of this many `missed` writes are repaired.
-    pub(super) fn time_to_repair(&self, missed: f64) -> Span {
+    pub(super) fn time_to_repair(&self, missed: f64) -> Duration {
         let by_queue = self.after.as_ref().map(|after| after.rare(missed));
         let delays = by_queue.into_iter().chain(self.crawler);
-        delays.min().unwrap_or(Span::MAX)
+        delays.min().unwrap_or(Duration::MAX)
     }
 
     /// Whether reads, and no queue, usually repair the writes that a store has missed.
@@ -92,7 +92,7 @@ impl Repair {
     }
 
     /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
-    pub(super) fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Span> {
+    pub(super) fn queue_delay(&self, write: &Exchange, store: ReplicaIx) -> Option<Duration> {
         let after = self.after.as_ref()?;
         Some(after.first_of(store_stream(write, store)))
     }

@@ -6,9 +6,8 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, RngStream, Time};
 
-use super::asker::Destination;
 use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
@@ -20,6 +19,7 @@ use super::pool::{ReplicaPool, Selection};
 use super::protocol::Protocol;
 use super::quorum::{ReadRepair, ReadsTo};
 use super::read_plan::ReadPlan;
+use super::requester::Destination;
 use super::store_repair::{Repair, StoreRead};
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 
@@ -126,12 +126,17 @@ impl Stores {
 
     /// The time until the retry queue or the crawler, whichever is first, delivers a write that
     /// starts now. Zero if the store does not miss the write.
-    fn repair_delay(&self, write: &Exchange, store: ReplicaIx, context: &PolicyContext) -> Span {
+    fn repair_delay(
+        &self,
+        write: &Exchange,
+        store: ReplicaIx,
+        context: &PolicyContext,
+    ) -> Duration {
         let Some(repair) = &self.repair else {
-            return Span::ZERO;
+            return Duration::ZERO;
         };
         if !repair.is_missed(write, store) {
-            return Span::ZERO;
+            return Duration::ZERO;
         }
 
         let by_queue = repair.queue_delay(write, store);
@@ -168,7 +173,7 @@ impl Stores {
                 Some(repair) if repair.is_missed(exchange, store) => repair
                     .queue_delay(exchange, store)
                     .expect("an isolable policy has no crawler, so it has a retry queue"),
-                _ => Span::ZERO,
+                _ => Duration::ZERO,
             };
             write.store(store, round_trip(store).delayed_by(delay));
         }
@@ -228,11 +233,16 @@ impl Protocol for Stores {
 }
 
 /// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
-fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace_stream: RngStream) -> Span {
+fn time_to_next_visit(
+    key: KeyId,
+    every: Duration,
+    now: Time,
+    namespace_stream: RngStream,
+) -> Duration {
     let stream = namespace_stream
         .named("crawler")
         .substream(u64::from(key.0));
-    let phase = Span::from_nanos(stream.rng().random_range(0..every.as_nanos()));
+    let phase = Duration::from_nanos(stream.rng().random_range(0..every.as_nanos()));
 
     // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
     // starts of periods.

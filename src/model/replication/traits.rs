@@ -3,7 +3,7 @@
 //! Validation, sampling and the fast paths rely on these declarations, so none has a default.
 //! `properties.rs` derives everything else from them.
 
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{Duration, ReplicaIx};
 
 use super::contacts::ContactsSpec;
 use super::fan_out::Propagator;
@@ -61,12 +61,12 @@ pub(super) struct Leadership {
     /// `None` if a failed leader is never replaced.
     pub(super) election: Option<Election>,
     /// How long a partitioned leader keeps accepting writes; `None` if it never stops.
-    pub(super) fence_after: Option<Span>,
+    pub(super) fence_after: Option<Duration>,
     /// Whether a leader that lost its disk comes back empty instead of copying other replicas.
     pub(super) wipes_backups: bool,
     /// The time from a commit until the leader notifies its followers; `None` if they serve writes
     /// without waiting for that.
-    pub(super) commit_notice: Option<Span>,
+    pub(super) commit_notice: Option<Duration>,
 }
 
 /// How a write reaches the replicas while nothing fails.
@@ -86,7 +86,7 @@ pub(super) enum Propagation {
     /// All other replicas follow the writer, with a fan-out and replication lag.
     Followers(Propagator),
     /// Replicas pass it on to random peers at this interval.
-    Gossip { every: Span },
+    Gossip { every: Duration },
     /// It reaches all replicas, with lags that only the policy's author knows.
     Opaque,
 }
@@ -99,7 +99,7 @@ pub(super) enum Recovery {
     /// Only through read repair and these mechanisms, which the policy runs itself.
     Repair {
         /// The longest time from a replica's return until it gets its hints; `None` without hints.
-        hint_delay: Option<Span>,
+        hint_delay: Option<Duration>,
         anti_entropy: Option<ContactsSpec>,
     },
 }
@@ -109,7 +109,7 @@ pub(super) enum Recovery {
 pub struct Election {
     /// Election timeout: a replica starts an election after one to two times this time without
     /// contact to the leader. A promotion takes exactly this time.
-    pub timeout: Span,
+    pub timeout: Duration,
     /// The replicas that vote; empty if an external service promotes a replica, without votes.
     pub voters: ReplicaSet,
     /// The voters that store nothing.
@@ -118,7 +118,7 @@ pub struct Election {
     pub electable: ReplicaSet,
     /// How long a leader without contact to a majority continues to answer reads alone; `None` if
     /// it never does.
-    pub lease: Option<Span>,
+    pub lease: Option<Duration>,
 }
 
 impl Election {

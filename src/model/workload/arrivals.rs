@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{Rate, Rng, RngStream, Span, Time};
+use edgelag_base::{Duration, Rate, Rng, RngStream, Time};
 
 use super::day::{ArrivalSearch, DailyArrivals, DailyVariation};
 use super::peak::Peak;
@@ -29,14 +29,14 @@ pub enum ArrivalsSpec {
     Bursts(BurstsSpec),
     /// Periodic: one operation per interval. Each location is periodic with its own random phase,
     /// so with three locations, each starts one operation every three intervals.
-    Every(Span),
+    Every(Duration),
     /// Closed loop: each client waits for the response, then thinks before its next operation.
     Closed {
         /// Number of clients, from 1 to 100,000 per location. They are split like a rate; what does
         /// not divide evenly goes to the locations with the largest remainders, then to the first.
         clients: u32,
         /// Mean think time; exponentially distributed. Anything shorter than 1 µs counts as 1 µs.
-        think: Span,
+        think: Duration,
     },
 }
 
@@ -46,10 +46,10 @@ pub enum ArrivalsSpec {
 pub struct BurstsSpec {
     /// Start times, counted from the start of the trial, in increasing order. Bursts must not
     /// overlap.
-    pub at: Vec<Span>,
+    pub at: Vec<Duration>,
     /// Duration of each burst.
     #[serde(rename = "for")]
-    pub lasting: Span,
+    pub lasting: Duration,
     /// Arrivals per second during a burst.
     pub rate: Rate,
 }
@@ -61,7 +61,7 @@ pub enum ArrivalProcess {
     /// Poisson with this rate per second.
     Steady(f64),
     /// Periodic with this interval and a random phase.
-    Every(Span),
+    Every(Duration),
     /// Poisson with a rate that follows the time of day.
     Daily {
         /// The mean rate over whole days, per second.
@@ -88,7 +88,7 @@ pub enum ArrivalProcess {
         /// Number of clients.
         clients: u32,
         /// Mean think time.
-        think: Span,
+        think: Duration,
     },
     /// Replayed from a trace, with this mean rate per second.
     Replayed(f64),
@@ -240,7 +240,7 @@ impl ArrivalProcess {
     }
 
     /// The interval between periodic arrivals; `None` for all others.
-    pub fn period(&self) -> Option<Span> {
+    pub fn period(&self) -> Option<Duration> {
         match self {
             ArrivalProcess::Every(period) => Some(*period),
             _ => None,
@@ -292,7 +292,7 @@ impl ArrivalGenerator {
 
         if let Spacing::Periodic(period) = generator.spacing {
             let phase = generator.rng.random_range(0..period.as_nanos());
-            generator.next = start + Span::from_nanos(phase);
+            generator.next = start + Duration::from_nanos(phase);
         } else {
             generator.step();
         }
@@ -356,7 +356,7 @@ impl ArrivalGenerator {
 #[derive(Debug)]
 enum Spacing {
     Poisson { mean_gap_nanos: f64 },
-    Periodic(Span),
+    Periodic(Duration),
     Daily(Box<DailyArrivals>),
     Pulsed(Box<PulsedArrivals>),
     Peak(Box<PeakArrivals>),
@@ -369,7 +369,7 @@ impl Spacing {
             ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
                 mean_gap_nanos: 1e9 / rate,
             },
-            ArrivalProcess::Every(period) if period > Span::ZERO => Spacing::Periodic(period),
+            ArrivalProcess::Every(period) if period > Duration::ZERO => Spacing::Periodic(period),
             ArrivalProcess::Daily { rate, ref day } if rate > 0.0 => {
                 let day = day.clone();
                 Spacing::Daily(Box::new(DailyArrivals {
@@ -433,6 +433,6 @@ impl PeakArrivals {
 
 /// Draws the time between two arrivals of a Poisson process.
 #[inline]
-fn exponential_gap(mean_nanos: f64, rng: &mut Rng) -> Span {
-    Span::from_nanos_f64(mean_nanos * standard_exponential(rng))
+fn exponential_gap(mean_nanos: f64, rng: &mut Rng) -> Duration {
+    Duration::from_nanos_f64(mean_nanos * standard_exponential(rng))
 }

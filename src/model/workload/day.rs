@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::math::{cos, sin};
-use edgelag_base::{Probability, Problem, Rng, Span, Time};
+use edgelag_base::{Duration, Probability, Problem, Rng, Time};
 
 const HOURS_PER_DAY: usize = 24;
 /// An hour, in seconds.
@@ -27,7 +27,7 @@ pub enum DaySpec {
     /// Sine wave with the maximum at `peak` and the minimum twelve hours later.
     Sine {
         /// Local solar time of the maximum, such as "20h30m".
-        peak: Span,
+        peak: Duration,
         /// Lowest rate as a share of the highest rate; 1 means no variation.
         night: Probability,
     },
@@ -65,7 +65,7 @@ impl DaySpec {
     }
 }
 
-fn check_peak(time: Span) -> Result<(), Problem> {
+fn check_peak(time: Duration) -> Result<(), Problem> {
     if time.as_secs_f64() >= DAY {
         return Err(Problem::new(format!(
             "`peak` is {time}; a time of day must be less than 24h"
@@ -103,7 +103,7 @@ enum DailyCurve {
 
 impl DailyCurve {
     /// The sine whose minimum is the share `night` of its maximum; `None` if it is flat.
-    fn sine(peak: Span, night: Probability) -> Option<DailyCurve> {
+    fn sine(peak: Duration, night: Probability) -> Option<DailyCurve> {
         // Solves night = (1 - amplitude) / (1 + amplitude).
         let night = night.as_f64();
         let amplitude = (1.0 - night) / (1.0 + night);
@@ -230,7 +230,7 @@ impl DailyArrivals {
                 return ArrivalSearch::Never;
             }
 
-            let gap = Span::from_nanos_f64(mean_gap_nanos * standard_exponential(rng));
+            let gap = Duration::from_nanos_f64(mean_gap_nanos * standard_exponential(rng));
             candidate = candidate + gap;
             if candidate < Time::NEVER && rng.random::<f64>() * max_factor < self.day.at(candidate)
             {

@@ -249,7 +249,7 @@ mod tests {
     fn shares_match_the_sampled_keys() {
         const DRAWS: u32 = 200_000;
         let keys = home_keys(0.9, 6, &[1.0, 1.0, 1.0]).unwrap();
-        let mut rng = RngStream::of_trial(4, 0).rng();
+        let mut rng = RngStream::for_trial(4, 0).rng();
 
         for location in (0..3).map(LocationIx::from_position) {
             let shares: Vec<f64> = (0..6)

@@ -224,7 +224,7 @@ impl Keys {
     /// An estimate of the largest value size: the maximum over the first 1,000 keys. Their sizes
     /// are drawn from a fixed stream, so the estimate is the same for all trials.
     pub fn largest_size(&self) -> Bytes {
-        let stream = RngStream::of_trial(0, 0);
+        let stream = RngStream::for_trial(0, 0);
         (0..self.count.min(SAMPLED_SIZES))
             .map(|key| self.size(KeyId(key), stream))
             .max()
@@ -277,7 +277,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use edgelag_base::Span;
+    use edgelag_base::Duration;
     use edgelag_base::Time;
     use edgelag_base::dist::DistSpec;
 
@@ -292,13 +292,13 @@ mod tests {
         toml::from_str(text).unwrap()
     }
 
-    fn millis(millis: u64) -> Span {
-        Span::from_nanos(millis * 1_000_000)
+    fn millis(millis: u64) -> Duration {
+        Duration::from_nanos(millis * 1_000_000)
     }
 
     /// The share of the draws for each key.
     fn sampled_shares(keys: &Keys, now: Time) -> Vec<f64> {
-        let mut rng = RngStream::of_trial(2, 0).rng();
+        let mut rng = RngStream::for_trial(2, 0).rng();
         let mut counts = vec![0u32; keys.count()];
         for _ in 0..DRAWS {
             counts[keys.popularity().sample(now, &mut rng)] += 1;
@@ -330,13 +330,13 @@ mod tests {
             "count = 3_000\npopularity.hot-spot = { keys = 0.01, operations = 0.5 }",
         ] {
             let keys = parse(text);
-            let mut rng = RngStream::of_trial(3, 0).rng();
+            let mut rng = RngStream::for_trial(3, 0).rng();
             let distinct: BTreeSet<KeyId> = (0..5_000)
                 .map(|_| keys.popularity().sample(Time::ZERO, &mut rng))
                 .collect();
 
             let actual = distinct.len() as f64;
-            let predicted = keys.popularity().expected_distinct(5_000.0, Span::ZERO);
+            let predicted = keys.popularity().expected_distinct(5_000.0, Duration::ZERO);
             assert!(
                 (actual - predicted).abs() < 2.5 * predicted.sqrt(),
                 "{actual} for {predicted}: {text}"
@@ -440,7 +440,7 @@ mod tests {
     #[test]
     fn a_share_of_the_keys_exists_at_first() {
         let keys = parse("count = 10_000\nexisting = '30%'");
-        let initial = keys.initial_versions(RngStream::of_trial(3, 0));
+        let initial = keys.initial_versions(RngStream::for_trial(3, 0));
         let existing = (0..10_000)
             .filter(|&key| !initial.of(KeyId(key)).is_absent())
             .count();
@@ -460,7 +460,7 @@ mod tests {
                 ..toml::from_str(&format!("count = {count}\nexisting = 0.5")).unwrap()
             };
             let keys = Keys::try_from(spec).unwrap();
-            let per_key = keys.initial_bytes(RngStream::of_trial(3, 0)) as f64 / f64::from(count);
+            let per_key = keys.initial_bytes(RngStream::for_trial(3, 0)) as f64 / f64::from(count);
             assert!((per_key - 1_000.0).abs() < 7.0, "{per_key} for {count}");
         }
     }

@@ -134,7 +134,7 @@ impl Default for Mix {
 impl Mix {
     /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
     /// if all are 0.
-    pub fn of_counts(counts: [u64; KINDS]) -> Mix {
+    pub fn from_counts(counts: [u64; KINDS]) -> Mix {
         let weights = counts.map(|count| count as f64);
         Mix::from_weights(weights).unwrap_or_default()
     }

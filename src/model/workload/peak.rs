@@ -1,6 +1,6 @@
 //! Peaks of traffic: times in which all clients start more operations.
 
-use edgelag_base::{Problem, Span, Time};
+use edgelag_base::{Duration, Problem, Time};
 
 use super::pulses::Pulses;
 
@@ -32,9 +32,9 @@ impl Peak {
     /// The peak has no duration, its ramps do not fit into it, or the factor is out of range.
     pub fn new(
         name: &str,
-        at: Span,
-        duration: Span,
-        ramp: Span,
+        at: Duration,
+        duration: Duration,
+        ramp: Duration,
         factor: f64,
     ) -> Result<Peak, Problem> {
         if !(1.0..=MAX_FACTOR).contains(&factor) {
@@ -78,7 +78,7 @@ impl Peak {
         let mut cuts = Vec::new();
         for start in [self.from, self.until.earlier_by(ramp)] {
             for step in 0..RAMP_STEPS {
-                cuts.push(start + Span::from_nanos(ramp.as_nanos() / RAMP_STEPS * step));
+                cuts.push(start + Duration::from_nanos(ramp.as_nanos() / RAMP_STEPS * step));
             }
             cuts.push(start + ramp);
         }

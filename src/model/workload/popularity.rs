@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::math::{exp_m1, pow};
-use edgelag_base::{KeyId, Probability, Problem, Rng, Span, Time};
+use edgelag_base::{Duration, KeyId, Probability, Problem, Rng, Time};
 
 use super::zipf::Zipf;
 
@@ -33,7 +33,7 @@ pub enum PopularitySpec {
         /// Exponent s, 0 to 20.
         zipf: f64,
         /// Interval at which another key becomes the newest.
-        every: Span,
+        every: Duration,
     },
 }
 
@@ -54,7 +54,7 @@ impl PopularitySpec {
                 }
             }
             PopularitySpec::Latest { zipf, every } => {
-                if every == Span::ZERO {
+                if every == Duration::ZERO {
                     return Err(Problem::new("`every` must be longer than 0s"));
                 }
                 KeyDistribution::Latest {
@@ -104,7 +104,7 @@ enum KeyDistribution {
     /// The newest key has rank 1. Keys become the newest in turn, and key 0 follows the last one.
     Latest {
         zipf: Zipf,
-        every: Span,
+        every: Duration,
     },
 }
 
@@ -189,7 +189,7 @@ impl Popularity {
     /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
     /// key into its age (7 − 5).
     #[inline]
-    fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
+    fn newest_minus(&self, number: u32, now: Time, every: Duration) -> u32 {
         let newest = now.period(every);
         (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
     }
@@ -220,7 +220,7 @@ impl Popularity {
 
     /// The expected number of distinct keys that this many operations access, if all begin within
     /// `within`.
-    pub fn expected_distinct(&self, operations: f64, within: Span) -> f64 {
+    pub fn expected_distinct(&self, operations: f64, within: Duration) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
             KeyDistribution::Uniform => distinct_of_uniform(count, operations),

@@ -6,18 +6,18 @@ use std::sync::Arc;
 use rand::RngExt;
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{Problem, Rng, Span, Time};
+use edgelag_base::{Duration, Problem, Rng, Time};
 
 /// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at
 /// the ends of a pulse, which makes it a trapezoid.
 #[derive(Clone, Debug)]
 pub struct Pulses {
     /// Start times, in increasing order, without overlap. There is at least one.
-    starts: Arc<[Span]>,
+    starts: Arc<[Duration]>,
     /// Duration of each pulse, including its ramps.
-    duration: Span,
+    duration: Duration,
     /// Duration of the rise, and of the fall at the end; at most half of `duration`.
-    ramp: Span,
+    ramp: Duration,
 }
 
 impl Pulses {
@@ -25,8 +25,12 @@ impl Pulses {
     ///
     /// # Errors
     /// There is no pulse, pulses overlap or have no duration, or the ramps do not fit into a pulse.
-    pub fn new(starts: Vec<Span>, duration: Span, ramp: Span) -> Result<Pulses, Problem> {
-        if duration == Span::ZERO {
+    pub fn new(
+        starts: Vec<Duration>,
+        duration: Duration,
+        ramp: Duration,
+    ) -> Result<Pulses, Problem> {
+        if duration == Duration::ZERO {
             return Err(Problem::new("`for` must be longer than 0s"));
         }
         if ramp.as_nanos() > duration.as_nanos() / 2 {
@@ -71,7 +75,7 @@ impl Pulses {
     }
 
     /// The duration of the rise, and of the fall.
-    pub(super) fn ramp(&self) -> Span {
+    pub(super) fn ramp(&self) -> Duration {
         self.ramp
     }
 
@@ -94,7 +98,7 @@ impl Pulses {
     }
 
     /// The relative rate, 0 to 1, at this time after the start of a pulse.
-    pub(super) fn height(&self, elapsed: Span) -> f64 {
+    pub(super) fn height(&self, elapsed: Duration) -> f64 {
         let to_nearest_end = elapsed.min(self.duration - elapsed);
         if to_nearest_end >= self.ramp {
             1.0
@@ -149,7 +153,7 @@ pub(super) struct PulsedArrivals {
     /// The index of the current pulse.
     pulse: u64,
     /// The time since the start of that pulse.
-    elapsed: Span,
+    elapsed: Duration,
 }
 
 impl PulsedArrivals {
@@ -158,7 +162,7 @@ impl PulsedArrivals {
         let pulse = pulses.first_ending_after(start);
         let elapsed = pulses
             .start(pulse)
-            .map_or(Span::ZERO, |pulse_start| start.since(pulse_start));
+            .map_or(Duration::ZERO, |pulse_start| start.since(pulse_start));
 
         PulsedArrivals {
             pulses,
@@ -171,7 +175,7 @@ impl PulsedArrivals {
     /// Draws the next arrival; [`Time::NEVER`] after the last pulse.
     pub(super) fn draw_next(&mut self, rng: &mut Rng) -> Time {
         loop {
-            let gap = Span::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
+            let gap = Duration::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
             self.advance(gap);
             let Some(start) = self.pulses.start(self.pulse) else {
                 return Time::NEVER;
@@ -185,10 +189,10 @@ impl PulsedArrivals {
     }
 
     /// Advances by this much time within pulses, skipping the pauses.
-    fn advance(&mut self, gap: Span) {
+    fn advance(&mut self, gap: Duration) {
         let duration = self.pulses.duration.as_nanos();
         let elapsed = (self.elapsed + gap).as_nanos();
         self.pulse = self.pulse.saturating_add(elapsed / duration);
-        self.elapsed = Span::from_nanos(elapsed % duration);
+        self.elapsed = Duration::from_nanos(elapsed % duration);
     }
 }

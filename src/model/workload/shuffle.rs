@@ -87,7 +87,7 @@ mod tests {
     #[test]
     fn each_number_has_one_position() {
         for count in [1, 2, 3, 5, 64, 65, 1_000, 70_000] {
-            let shuffle = Shuffle::new(count, RngStream::of_trial(1, count));
+            let shuffle = Shuffle::new(count, RngStream::for_trial(1, count));
             let mut seen = vec![false; count as usize];
 
             for position in 0..count {
@@ -109,7 +109,7 @@ mod tests {
         for count in [2, 3, 10, 17] {
             let mut times_first = vec![0u32; count as usize];
             for draw in 0..DRAWS {
-                let shuffle = Shuffle::new(count, RngStream::of_trial(2, draw));
+                let shuffle = Shuffle::new(count, RngStream::for_trial(2, draw));
                 times_first[shuffle.at(0) as usize] += 1;
             }
 

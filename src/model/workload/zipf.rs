@@ -509,7 +509,7 @@ mod tests {
     /// the tail, within four standard deviations.
     fn check_sampled_shares(ranks: u32, exponent: f64) {
         let zipf = Zipf::new(ranks, exponent);
-        let mut rng = RngStream::of_trial(5, ranks).rng();
+        let mut rng = RngStream::for_trial(5, ranks).rng();
         let mut counts = vec![0u32; ranks as usize + 1];
         for _ in 0..DRAWS {
             counts[zipf.sample(&mut rng) as usize] += 1;
@@ -550,7 +550,7 @@ mod tests {
             for ranks in [TABLE_RANKS + 1, 100_000, 1_000_000, 100_000_000] {
                 let zipf = Zipf::new(ranks, exponent);
                 let inverse = zipf.inverse.as_ref().unwrap();
-                let mut rng = RngStream::of_trial(6, ranks).rng();
+                let mut rng = RngStream::for_trial(6, ranks).rng();
 
                 let mut certain = 0;
                 for draw in 0..DRAWS {
@@ -588,7 +588,7 @@ mod tests {
         ] {
             let zipf = Zipf::new(ranks, exponent);
             let mut single_rngs: Vec<Rng> = (0..10_001)
-                .map(|draw| RngStream::of_trial(7, draw).rng())
+                .map(|draw| RngStream::for_trial(7, draw).rng())
                 .collect();
 
             let mut batch_rngs = single_rngs.clone();

@@ -17,7 +17,7 @@ pub struct Checksums(Map<String, Value>);
 
 impl Checksums {
     /// Those that a manifest has.
-    pub fn of_manifest(manifest: &Value) -> Checksums {
+    pub fn from_manifest(manifest: &Value) -> Checksums {
         Checksums(manifest[KEY].as_object().cloned().unwrap_or_default())
     }
 

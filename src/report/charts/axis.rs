@@ -93,7 +93,7 @@ impl Axis {
         let mut ticks = Vec::new();
         for exponent in decades {
             let value = pow(10.0, f64::from(exponent));
-            let unit = TickUnit::of_decade(quantity, value);
+            let unit = TickUnit::for_decade(quantity, value);
             ticks.push(unit.tick(value / unit.size));
         }
         Axis {
@@ -242,7 +242,7 @@ impl TickUnit {
     }
 
     /// Powers of ten are round only in seconds and milliseconds.
-    fn of_decade(quantity: Quantity, value: f64) -> TickUnit {
+    fn for_decade(quantity: Quantity, value: f64) -> TickUnit {
         TickUnit::suiting(quantity, value.min(1.0))
     }
 

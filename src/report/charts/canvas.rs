@@ -147,7 +147,7 @@ impl<B: DrawingBackend> Canvas<B> {
     /// Writes a label at a place that the caller has kept free.
     pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> Drawn<B> {
         self.layout
-            .add_text(Frame::of_text(at, align, label.width()));
+            .add_text(Frame::for_text(at, align, label.width()));
         self.paint_text(at, align, label)
     }
 

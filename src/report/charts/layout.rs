@@ -59,7 +59,7 @@ impl Frame {
     }
 
     /// The room of a line of text that is aligned at a point.
-    pub(super) fn of_text((x, y): Point, align: HPos, width: i32) -> Frame {
+    pub(super) fn for_text((x, y): Point, align: HPos, width: i32) -> Frame {
         let left = match align {
             HPos::Left => x,
             HPos::Center => x - width / 2,
@@ -137,7 +137,7 @@ impl Spot {
     }
 
     fn frame(self, mark: Point, width: i32) -> Frame {
-        Frame::of_text(self.seen_from(mark), self.align(), width)
+        Frame::for_text(self.seen_from(mark), self.align(), width)
     }
 }
 

@@ -1,8 +1,8 @@
 //! Charts: their data, and how plotters draws them.
 //!
-//! A [`Chart`] is plain data with finished texts, so `run.json` can store it, and page, SVG file and
-//! PNG file all show one drawing. That data may come from somebody else: each plot holds for any
-//! numbers and names, and draws only as many of them as a reader can take in.
+//! A [`Chart`] is plain data with finished texts, so `run.json` can store it, and page, SVG file
+//! and PNG file all show one drawing. That data may come from somebody else: each plot holds for
+//! any numbers and names, and draws only as many of them as a reader can take in.
 
 mod axis;
 pub(crate) mod bars;
@@ -78,7 +78,7 @@ pub struct NamedValue {
 
 impl Chart {
     /// A chart that compares a few values, as bars from zero.
-    pub fn of_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
+    pub fn for_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
         let bars = values.into_iter().map(|value| bars::Bar {
             name: value.name,
             value: Some(values::Value {

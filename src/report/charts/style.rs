@@ -71,7 +71,7 @@ pub enum Tone {
 
 impl Tone {
     /// The color of the bars and lines of a figure.
-    pub(crate) fn of(figure: Figure) -> Tone {
+    pub(crate) fn new(figure: Figure) -> Tone {
         match figure {
             Figure::StaleRate | Figure::Staleness(_) => Tone::Old,
             Figure::Utilization => Tone::Neutral,

@@ -54,7 +54,7 @@ pub(crate) struct Sample {
 }
 
 impl Quantity {
-    pub(crate) fn of(unit: Unit) -> Quantity {
+    pub(crate) fn new(unit: Unit) -> Quantity {
         match unit {
             Unit::Share => Quantity::Share,
             Unit::Seconds => Quantity::Seconds,

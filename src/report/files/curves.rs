@@ -103,7 +103,7 @@ pub(super) fn timeline(report: &Report) -> CsvTable {
 
     for case in report.summary.cases() {
         for servers in &case.server_timelines {
-            let key = Line::of_case(report.scenario, &case.label).scope(&servers.scope);
+            let key = Line::for_case(report.scenario, &case.label).scope(&servers.scope);
             for point in &servers.points {
                 table.add(timeline_line(key.clone(), point, csv_number_short));
             }
@@ -129,7 +129,7 @@ fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
 
 /// The columns that say whose curves these are.
 fn key_of(report: &Report, curves: &Curves) -> Line {
-    Line::of_case(report.scenario, &curves.case).scope(&curves.scope())
+    Line::for_case(report.scenario, &curves.case).scope(&curves.scope())
 }
 
 /// The curves of single locations are many and less precise, so they get fewer digits.

@@ -45,5 +45,5 @@ pub(super) fn recoveries(report: &Report) -> CsvTable {
 
 /// The columns that say whose faults these are.
 fn key_of(report: &Report, faults: &Faults) -> Line {
-    Line::of_case(report.scenario, &faults.case).name(&faults.namespace)
+    Line::for_case(report.scenario, &faults.case).name(&faults.namespace)
 }

@@ -23,10 +23,10 @@ pub(super) fn table(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("goals.csv");
     for assessment in &report.assessments {
         for check in &assessment.checks {
-            table.add(GoalRow::of_check(assessment, check).to_line(report, assessment));
+            table.add(GoalRow::for_check(assessment, check).to_line(report, assessment));
         }
         if let Some(objective) = &assessment.objective_definition {
-            let row = GoalRow::of_objective(assessment, objective);
+            let row = GoalRow::for_objective(assessment, objective);
             table.add(row.to_line(report, assessment));
         }
     }
@@ -34,7 +34,7 @@ pub(super) fn table(report: &Report) -> CsvTable {
 }
 
 impl<'r> GoalRow<'r> {
-    fn of_check(assessment: &'r Assessment, check: &'r Check) -> GoalRow<'r> {
+    fn for_check(assessment: &'r Assessment, check: &'r Check) -> GoalRow<'r> {
         let goal = &check.goal;
         GoalRow {
             text: &goal.text,
@@ -47,7 +47,7 @@ impl<'r> GoalRow<'r> {
         }
     }
 
-    fn of_objective(assessment: &'r Assessment, objective: &'r Objective) -> GoalRow<'r> {
+    fn for_objective(assessment: &'r Assessment, objective: &'r Objective) -> GoalRow<'r> {
         let reason = match assessment.objective {
             Some(Err(missing)) => Some(missing.name()),
             _ => None,
@@ -68,7 +68,7 @@ impl<'r> GoalRow<'r> {
         let goal = self.check.map(|check| &check.goal);
         let estimate = self.value.map(|value| value.estimate);
 
-        let key = Line::of_case(report.scenario, &assessment.case)
+        let key = Line::for_case(report.scenario, &assessment.case)
             .name(self.text)
             .plain(self.kind)
             .plain(figure.name());

@@ -16,7 +16,7 @@ pub(super) struct Line {
 
 impl Line {
     /// Starts with the two columns with which most tables begin.
-    pub(super) fn of_case(scenario: &str, case: &str) -> Line {
+    pub(super) fn for_case(scenario: &str, case: &str) -> Line {
         Line::default().name(scenario).name(case)
     }
 

@@ -43,7 +43,7 @@ impl InputContent {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn of(path: &str, file: &SourceFile) -> io::Result<InputContent> {
+    pub fn new(path: &str, file: &SourceFile) -> io::Result<InputContent> {
         if let Some(bytes) = file.read_up_to(MAX_TEXT)?
             && let Ok(text) = String::from_utf8(bytes)
         {

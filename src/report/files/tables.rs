@@ -84,7 +84,7 @@ fn comparison(report: &Report) -> CsvTable {
 
 /// The columns that say what a row estimates.
 fn key_of(report: &Report, row: &Row) -> Line {
-    Line::of_case(report.scenario, &row.case)
+    Line::for_case(report.scenario, &row.case)
         .scope(row.scope())
         .measure(row.measure())
 }

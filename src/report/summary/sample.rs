@@ -6,7 +6,7 @@ use edgelag_model::case::{Case, Figure};
 
 use crate::text::numbers::{amount, number, range};
 
-/// Whether the trials of a case measure only stretches of the duration.
+/// Whether the trials of a case measure only windows of the duration.
 pub(super) fn omits_time(case: &Case) -> bool {
     case.sample
         .iter()

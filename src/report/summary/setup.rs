@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_experiment::Candidate;
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{
@@ -245,7 +245,7 @@ fn cache(tier: Tier, spec: &TierSpec) -> String {
 }
 
 pub(super) fn cache_rules(spec: &TierSpec) -> String {
-    let time = |span: Span| exact_time(span.as_secs_f64());
+    let time = |span: Duration| exact_time(span.as_secs_f64());
 
     let mut rules = Vec::new();
     if !spec.ttl.is_never() {
@@ -422,7 +422,7 @@ fn bare_step(case: &Case, step: &FlowStep) -> String {
 
 /// Such as `read db in Tokyo after 200 ms (3 retries)`.
 fn step_with_details(case: &Case, step: &FlowStep) -> String {
-    let time = |span: Span| exact_time(span.as_secs_f64());
+    let time = |span: Duration| exact_time(span.as_secs_f64());
 
     let mut text = bare_step(case, step);
     if !step.at.is_empty() {
@@ -435,7 +435,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
     if let Some(after) = &step.after {
         text += &match (after.least(), after.most()) {
             (least, most) if least == most => format!(" after {}", time(most)),
-            (_, Span::MAX) => {
+            (_, Duration::MAX) => {
                 let median = amount(Figure::FLOW_P50, after.median().as_secs_f64());
                 format!(" after a random time (median {median})")
             }
@@ -448,7 +448,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
         remarks.push(format!("{} keys", step.keys));
     }
     if let Some(requirement) = step.requirement {
-        let keep = requirement.keep.filter(|&keep| keep > Span::ZERO);
+        let keep = requirement.keep.filter(|&keep| keep > Duration::ZERO);
         remarks.extend(keep.map(|keep| format!("old versions kept for {}", time(keep))));
         if requirement.by_version {
             remarks.push("by version".to_owned());

@@ -184,7 +184,7 @@ impl TableColumn {
         }
     }
 
-    pub(super) fn of_text(heading: &str) -> TableColumn {
+    pub(super) fn for_text(heading: &str) -> TableColumn {
         TableColumn {
             is_text: true,
             ..TableColumn::titled(heading)

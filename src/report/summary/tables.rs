@@ -227,7 +227,7 @@ impl<'a> Layout<'a> {
             TableColumn::titled("value"),
             TableColumn::titled("95% CI"),
             TableColumn::titled("threshold"),
-            TableColumn::of_text("main cause"),
+            TableColumn::for_text("main cause"),
         ];
         Table::new(columns, rows).without_empty_columns()
     }
@@ -306,9 +306,9 @@ impl<'a> Layout<'a> {
             });
         }
 
-        let mut columns = vec![TableColumn::of_text("")];
+        let mut columns = vec![TableColumn::for_text("")];
         columns.extend(self.sheet.series.iter().map(|it| self.column(it)));
-        columns.push(TableColumn::of_text("Main cause"));
+        columns.push(TableColumn::for_text("Main cause"));
 
         let mut table = Table::new(columns, rows).without_empty_columns();
         table.has_cases_as_rows = true;
@@ -333,7 +333,8 @@ impl<'a> Layout<'a> {
                 let case = (*case)?;
                 let mut cell = self.cell_of_subject(series, case);
 
-                // The first grid has the verdict of each case, but a threshold takes no blame for others.
+                // The first grid has the verdict of each case, but a threshold takes no blame for
+                // others.
                 let tightest = self.run.candidate(case).assessment.tightest();
                 let keeps_own_mark = series.cells[case].status.is_some()
                     && tightest.is_some_and(|it| it.status != Status::Pass);

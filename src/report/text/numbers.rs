@@ -17,7 +17,10 @@ pub fn amount(figure: Figure, value: f64) -> String {
 }
 
 pub(crate) fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
-    with_unit(Rounded::of(figure, value, extra_digits), figure.unit())
+    with_unit(
+        Rounded::from_figure(figure, value, extra_digits),
+        figure.unit(),
+    )
 }
 
 /// A number without a unit.
@@ -81,7 +84,10 @@ pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
     };
-    let is_shown = estimate.value > 0.0 && Rounded::of(figure, estimate.value, 0).bound.is_none();
+    let is_shown = estimate.value > 0.0
+        && Rounded::from_figure(figure, estimate.value, 0)
+            .bound
+            .is_none();
     let half_width = (high - low) / 2.0;
 
     is_shown && high > figure.floor() && half_width > estimate.value / 2.0

@@ -1,6 +1,6 @@
 //! Checks the cache tiers of a namespace.
 
-use edgelag_base::{Span, Spanned};
+use edgelag_base::{Duration, Spanned};
 use edgelag_model::cache::{PurgeBy, Tier, TierSpec};
 
 use crate::spec::file::ScenarioFile;
@@ -11,7 +11,7 @@ use crate::text::{Diagnostic, Document, SourceRange, quoted};
 const MAX_SUB_CACHES: u16 = 1_000;
 
 /// Shorter intervals of timers would flood a trial with polls that no client has asked for.
-const MIN_POLL_INTERVAL: Span = Span::from_nanos(1_000_000);
+const MIN_POLL_INTERVAL: Duration = Duration::from_nanos(1_000_000);
 
 /// Checks each tier of caches. An upper tier also requires a tier in front of it.
 pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
@@ -73,7 +73,7 @@ fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
         errors.push(Diagnostic::new_with_help(message, tier.span(), help));
     };
 
-    if rules.sliding_ttl == Some(Span::ZERO) {
+    if rules.sliding_ttl == Some(Duration::ZERO) {
         report(
             "`sliding_ttl` must be longer than 0s",
             "for a cache that stores nothing, set ttl = \"0s\" instead",
@@ -165,7 +165,7 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
                     "set `ttl` to a duration or to \"never\", or set `sliding_ttl` or \
                      `refresh_every`",
                 ));
-            } else if rules.refresh_ahead > Span::ZERO && !expires(&namespace.cache, tier) {
+            } else if rules.refresh_ahead > Duration::ZERO && !expires(&namespace.cache, tier) {
                 errors.push(Diagnostic::new_with_help(
                     "`refresh_ahead` counts back from the expiry, but entries never expire",
                     table.span(),
@@ -191,7 +191,7 @@ fn expires(cache: &CacheSpec, tier: Tier) -> bool {
         }
         capped = Some(rules);
     }
-    capped.is_some_and(|rules| rules.lifetimes().mean_fresh < Span::MAX)
+    capped.is_some_and(|rules| rules.lifetimes().mean_fresh < Duration::MAX)
 }
 
 /// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of

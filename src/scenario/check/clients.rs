@@ -1,6 +1,6 @@
 //! Checks the options of clients, among themselves and against the namespace that they use.
 
-use edgelag_base::{Probability, Span, Spanned};
+use edgelag_base::{Duration, Probability, Spanned};
 use edgelag_model::case::{Population, Token, WhenBehind};
 use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::hedge_delay::HedgeAfter;
@@ -34,8 +34,8 @@ pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnost
 }
 
 /// Checks the timeout of clients or of a namespace.
-pub(super) fn check_timeout(timeout: &Spanned<Span>, errors: &mut Vec<Diagnostic>) {
-    if *timeout.get_ref() == Span::ZERO {
+pub(super) fn check_timeout(timeout: &Spanned<Duration>, errors: &mut Vec<Diagnostic>) {
+    if *timeout.get_ref() == Duration::ZERO {
         let message = "`timeout` must be longer than 0s";
         errors.push(Diagnostic::unlabelled(message, timeout.span()));
     }
@@ -153,7 +153,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
         let message = "`expires` has no effect: these clients write no values";
         errors.push(Diagnostic::new_with_help(message, place, help));
     } else if let Some(expires) = spec.expires.value()
-        && expires.as_constant() == Some(Span::ZERO)
+        && expires.as_constant() == Some(Duration::ZERO)
     {
         errors.push(Diagnostic::new_with_help(
             "`expires` must be longer than 0s",

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 
 use edgelag_base::limits::STEPS;
-use edgelag_base::{Span, Spanned};
+use edgelag_base::{Duration, Spanned};
 use edgelag_model::case::{Case, Flow, FlowStep};
 use edgelag_model::conflicts::Retries;
 use edgelag_model::workload::OpKind;
@@ -43,7 +43,7 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
 }
 
 /// Checks a flow, as far as its own `[client.NAME]` table allows.
-pub(crate) fn check_steps(spec: &ClientSpec, duration: Span, errors: &mut Vec<Diagnostic>) {
+pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
         return;
     };
@@ -216,15 +216,15 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
 }
 
 /// A flow that outlasts the trial would end after all other traffic has stopped.
-fn check_length(steps: &[Spanned<StepSpec>], duration: Span, errors: &mut Vec<Diagnostic>) {
-    let mut length = Span::ZERO;
+fn check_length(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mut Vec<Diagnostic>) {
+    let mut length = Duration::ZERO;
     for step in steps {
         if let Some(after) = step.get_ref().after.value() {
             length += after.median();
         }
         if let Some(retries) = step.get_ref().retries.value() {
             for earlier_retries in 0..retries.retries {
-                length += Span::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
+                length += Duration::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
             }
         }
 

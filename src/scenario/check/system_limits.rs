@@ -1,6 +1,6 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
-use edgelag_base::{Bytes, NamespaceIx, Rate, Span};
+use edgelag_base::{Bytes, Duration, NamespaceIx, Rate};
 use edgelag_model::case::{Adjustable, Case, Namespace, Population};
 
 use crate::check::warnings::Warning;
@@ -103,7 +103,7 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
 }
 
 /// Describes a TTL of the edge caches or of a trace that is shorter than `minimum`, if any.
-fn ttl_below(case: &Case, index: NamespaceIx, minimum: Span) -> Option<String> {
+fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<String> {
     let namespace = &case.namespaces[index];
     let ttl = namespace.edge.as_ref()?.ttl.mean;
     if ttl < minimum && !is_offered_bypass(namespace, ttl) {
@@ -118,7 +118,7 @@ fn ttl_below(case: &Case, index: NamespaceIx, minimum: Span) -> Option<String> {
 }
 
 /// Describes the values of these clients that expire sooner than `minimum`, if there are any.
-fn expiry_below(clients: &Population, minimum: Span) -> Option<String> {
+fn expiry_below(clients: &Population, minimum: Duration) -> Option<String> {
     if let Some(trace) = &clients.trace
         && let Some(expiry) = trace.counts.shortest_expiry
         && expiry < minimum
@@ -138,9 +138,9 @@ fn expiry_below(clients: &Population, minimum: Span) -> Option<String> {
 
 /// A TTL of zero stands for reads that bypass the caches, which a service may offer whatever its
 /// minimum TTL is.
-fn is_offered_bypass(namespace: &Namespace, ttl: Span) -> bool {
+fn is_offered_bypass(namespace: &Namespace, ttl: Duration) -> bool {
     let adjustable = namespace.adjustable().unwrap_or_default();
-    ttl == Span::ZERO && adjustable.contains(&Adjustable::Bypass)
+    ttl == Duration::ZERO && adjustable.contains(&Adjustable::Bypass)
 }
 
 /// The writes per second to a namespace at the highest peak, or their mean if there is no peak.

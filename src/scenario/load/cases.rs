@@ -85,7 +85,7 @@ fn resolve_with_times(
             hashes.push(file_hashes.content_hash(&draft.to_toml(), &resolved.cases[first_case..]));
         }
     }
-    resolved.into_scenario(drafts, ContentHash::of_all(&hashes))
+    resolved.into_scenario(drafts, ContentHash::for_all(&hashes))
 }
 
 /// The cases so far, and what the scenario reports about them.
@@ -173,8 +173,8 @@ impl ResolvedCases {
         Ok(())
     }
 
-    /// Adds an empty series for a point that has an unknown. Either all points have the same one, or
-    /// none has any.
+    /// Adds an empty series for a point that has an unknown. Either all points have the same one,
+    /// or none has any.
     fn begin_series(
         &mut self,
         unknown: Option<Unknown>,

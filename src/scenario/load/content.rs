@@ -23,7 +23,7 @@ impl ContentHash {
     }
 
     /// The hash of several scenarios in this order.
-    pub(super) fn of_all(parts: &[ContentHash]) -> ContentHash {
+    pub(super) fn for_all(parts: &[ContentHash]) -> ContentHash {
         let mut hash = Sha256::new();
         for ContentHash(part) in parts {
             hash.update(part);

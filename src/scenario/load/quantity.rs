@@ -1,7 +1,7 @@
 //! Numbers with units, read without knowing which key they belong to. Ranges in sweeps
 //! interpolate between such numbers, and write the results in the notation that the user chose.
 
-use edgelag_base::{Bytes, Multiplier, Rate, Span};
+use edgelag_base::{Bytes, Duration, Multiplier, Rate};
 
 use crate::text::{Node, Value, parse_quantity};
 
@@ -46,7 +46,7 @@ impl BaseQuantity {
         {
             return Some(Self::new(percent / 100.0, DIMENSIONLESS));
         }
-        if let Ok(span) = parse_quantity::<Span>(text) {
+        if let Ok(span) = parse_quantity::<Duration>(text) {
             return Some(Self::new(span.as_secs_f64(), SECONDS));
         }
         if let Ok(rate) = parse_quantity::<Rate>(text) {

@@ -266,8 +266,8 @@ impl SearchNumber {
     }
 }
 
-/// The value at a path, or else a first guess, and how to write others like it; `None` unless it is a
-/// number from 0 up.
+/// The value at a path, or else a first guess, and how to write others like it; `None` unless it is
+/// a number from 0 up.
 fn read_start(path: &KeyPath, document: &Document) -> Option<(Scale, SearchNumber)> {
     let keys = path.iter().map(|segment| &segment.key);
     let shape = keys.fold(Shape::scenario(), |shape, key| shape.child(key));
@@ -278,7 +278,7 @@ fn read_start(path: &KeyPath, document: &Document) -> Option<(Scale, SearchNumbe
             _ => node.to_inline(),
         },
         None if shape.accepts("Multiplier") => "1x".to_owned(),
-        None if shape.accepts("Span") => "1s".to_owned(),
+        None if shape.accepts("Duration") => "1s".to_owned(),
         None if shape.is_integer() => "1".to_owned(),
         None => return None,
     };

@@ -55,32 +55,32 @@ impl Setting {
     pub fn require(goals: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Goals,
-            ..Setting::of_option("require", &toml::Value::from(goals.to_vec()))
+            ..Setting::for_option("require", &toml::Value::from(goals.to_vec()))
         }
     }
 
     /// The objective of the option `--minimize`. It replaces that of the scenario.
     pub fn minimize(figure: &str) -> Setting {
-        Setting::of_option("minimize", &toml::Value::from(figure))
+        Setting::for_option("minimize", &toml::Value::from(figure))
     }
 
     /// The objective of the option `--maximize`. It replaces that of the scenario.
     pub fn maximize(figure: &str) -> Setting {
-        Setting::of_option("maximize", &toml::Value::from(figure))
+        Setting::for_option("maximize", &toml::Value::from(figure))
     }
 
     /// The metrics of the option `--show`. They replace those of the scenario.
     pub fn show(metrics: &[String]) -> Setting {
-        Setting::of_option("show", &toml::Value::from(metrics.to_vec()))
+        Setting::for_option("show", &toml::Value::from(metrics.to_vec()))
     }
 
     /// The assignment of an option that has the name of its key.
-    fn of_option(key: &str, value: &toml::Value) -> Setting {
+    fn for_option(key: &str, value: &toml::Value) -> Setting {
         Setting::new(format!("--{key}"), format!("{key}={value}"))
     }
 
-    /// The option `--vary`: a case for each value of `key=value,value,…`. It replaces an axis of the
-    /// scenario's sweep that varies the same key. Two such settings must not vary the same key.
+    /// The option `--vary`: a case for each value of `key=value,value,…`. It replaces an axis of
+    /// the scenario's sweep that varies the same key. Two such settings must not vary the same key.
     pub fn vary(assignment: impl Into<String>) -> Setting {
         Setting {
             kind: SettingKind::Values,

@@ -100,7 +100,7 @@ impl Shape {
         self.is_known(key) && self.forms_with(&[key]).next().is_none()
     }
 
-    /// Whether the value can be of a type that the schema defines, such as `Span`.
+    /// Whether the value can be of a type that the schema defines, such as `Duration`.
     pub(super) fn accepts(&self, definition: &str) -> bool {
         self.forms.contains(&&SCHEMA["definitions"][definition])
     }

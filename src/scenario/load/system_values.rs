@@ -72,7 +72,7 @@ fn collect<'d>(
         return;
     }
 
-    let whole = Topic::of_whole(keys);
+    let whole = Topic::for_whole(keys);
     if whole.is_none()
         && let Some(table) = node.as_table()
         && !table.is_empty()
@@ -85,7 +85,7 @@ fn collect<'d>(
         return;
     }
 
-    let Some(topic) = whole.or_else(|| Topic::of_other(keys)) else {
+    let Some(topic) = whole.or_else(|| Topic::for_other(keys)) else {
         return;
     };
     let evidence = match evidence(document, node) {

@@ -115,10 +115,10 @@ impl Topic {
     }
 
     /// The topic of a key whose value is one whole, even if it is a table, as a distribution is.
-    pub(super) fn of_whole(keys: &[&str]) -> Option<Topic> {
+    pub(super) fn for_whole(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
-            ["namespace", _, "cache", rest @ ..] => return Topic::of_cache_key(rest),
-            ["namespace", _, "replication", rest @ ..] => return Topic::of_replication_key(rest),
+            ["namespace", _, "cache", rest @ ..] => return Topic::for_cache_key(rest),
+            ["namespace", _, "replication", rest @ ..] => return Topic::for_replication_key(rest),
             ["namespace", _, "replicas"] => Topic::ReplicaPlaces,
             ["namespace", _, "source", "lag" | "batch"] => Topic::ChangeDelay,
             ["namespace", _, "conflicts", _, "skew"] => Topic::ClockSkew,
@@ -139,7 +139,7 @@ impl Topic {
     }
 
     /// The topic of any other value; `None` if it belongs to the workload, or only names something.
-    pub(super) fn of_other(keys: &[&str]) -> Option<Topic> {
+    pub(super) fn for_other(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,
             ["namespace", _, "servers" | "service" | "queue", ..]
@@ -167,7 +167,7 @@ impl Topic {
         Some(topic)
     }
 
-    fn of_cache_key(keys: &[&str]) -> Option<Topic> {
+    fn for_cache_key(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["local", "ttl" | "sliding_ttl"] => Topic::LocalTtl,
             ["edge", "ttl" | "sliding_ttl"] => Topic::EdgeTtl,
@@ -186,7 +186,7 @@ impl Topic {
         Some(topic)
     }
 
-    fn of_replication_key(keys: &[&str]) -> Option<Topic> {
+    fn for_replication_key(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             [.., "lag"] => Topic::Lag,
             [.., "replay_lag" | "commit_notice"] => Topic::ReplayLag,

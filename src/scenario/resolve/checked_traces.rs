@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use edgelag_base::limits::COMPACT_TRACE_ROWS;
-use edgelag_base::{LocationIx, Problem, Span, Time};
+use edgelag_base::{Duration, LocationIx, Problem, Time};
 use edgelag_model::case::{Trace, TraceCounts};
 use edgelag_model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
@@ -38,11 +38,11 @@ impl CheckedTrace {
     pub(super) fn mix(&self) -> Mix {
         let totals =
             std::array::from_fn(|kind| self.operations.iter().map(|counts| counts[kind]).sum());
-        Mix::of_counts(totals)
+        Mix::from_counts(totals)
     }
 
     pub(super) fn mix_at(&self, location: LocationIx) -> Mix {
-        Mix::of_counts(self.operations_at(location))
+        Mix::from_counts(self.operations_at(location))
     }
 
     pub(super) fn rows_at(&self, location: LocationIx) -> u64 {
@@ -396,8 +396,8 @@ fn finish_rows(
     sha256: [u8; 32],
     request: &TraceRequest,
 ) -> Result<Option<Arc<CompactRows>>, Problem> {
-    let resolution = request.reader.resolution().unwrap_or(Span::ZERO);
-    if resolution == Span::ZERO {
+    let resolution = request.reader.resolution().unwrap_or(Duration::ZERO);
+    if resolution == Duration::ZERO {
         return Ok(replayed.finish(count, sha256));
     }
 
@@ -412,8 +412,8 @@ fn finish_rows(
     Ok(Some(rows))
 }
 
-/// Spreads the rows of a trace that sets no `resolution` although all of its times are whole minutes
-/// or whole seconds. Returns that resolution, in seconds.
+/// Spreads the rows of a trace that sets no `resolution` although all of its times are whole
+/// minutes or whole seconds. Returns that resolution, in seconds.
 ///
 /// Otherwise reads would begin at the very moment of a write. Replicas would seem staler than they
 /// are if writes commit at once, and fresher if writes take time.
@@ -423,7 +423,7 @@ fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Optio
     }
 
     for seconds in COMMON_RESOLUTIONS {
-        let period = Span::from_nanos(seconds * 1_000_000_000);
+        let period = Duration::from_nanos(seconds * 1_000_000_000);
         if rows.looks_rounded_to(period) {
             rows.spread(period, request.duration);
             return Some(seconds);

@@ -3,7 +3,7 @@
 use indexmap::IndexSet;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Problem, Rate, Spanned, Time};
 use edgelag_model::faults::{
     ClientsOfSite, Disk, Fault, FaultEffect, FaultKind, LinkEnds, LinkImpairment, Schedule,
 };
@@ -21,7 +21,7 @@ use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, SourceRange};
 
 /// How long other locations take to detect a fault, unless the scenario sets `detection_time`.
-const DEFAULT_DETECTION_TIME: Span = Span::from_nanos(1_000_000_000);
+const DEFAULT_DETECTION_TIME: Duration = Duration::from_nanos(1_000_000_000);
 
 /// Maximum factor by which a slow link or site multiplies its delays.
 const MAX_SLOWDOWN_FACTOR: f64 = 1e6;
@@ -49,7 +49,7 @@ struct FaultDraft {
     schedule: Schedule,
     /// Whether each location fails independently.
     each: bool,
-    detection_time: Span,
+    detection_time: Duration,
 }
 
 /// What a fault does, before the ends of links are expanded.
@@ -292,7 +292,7 @@ impl EffectResolver<'_, '_> {
                 to: self.resolve_link_end(link.to.as_ref()),
                 one_way: link.one_way,
                 impairment: LinkImpairment::Slow {
-                    added: link.added.unwrap_or(Span::ZERO),
+                    added: link.added.unwrap_or(Duration::ZERO),
                     factor: link.factor.unwrap_or(1.0),
                 },
             },
@@ -315,7 +315,7 @@ impl EffectResolver<'_, '_> {
             }),
             FaultKindSpec::SiteSlow(site) => DraftEffect::Resolved(FaultEffect::Slow {
                 at: self.resolve_locations(&site.at),
-                added: site.added.unwrap_or(Span::ZERO),
+                added: site.added.unwrap_or(Duration::ZERO),
                 factor: site.factor.unwrap_or(1.0),
             }),
             FaultKindSpec::Clock(clock) => DraftEffect::Resolved(FaultEffect::Clock {
@@ -417,8 +417,8 @@ impl EffectResolver<'_, '_> {
     }
 }
 
-fn nanos_or_zero(span: Option<Span>) -> f64 {
-    span.unwrap_or(Span::ZERO).as_nanos() as f64
+fn nanos_or_zero(span: Option<Duration>) -> f64 {
+    span.unwrap_or(Duration::ZERO).as_nanos() as f64
 }
 
 /// Checks the parameters of a kind of fault, apart from the names in them.
@@ -465,7 +465,11 @@ fn check_parameters(what: &FaultKindSpec) -> Result<(), Problem> {
 ///
 /// `factor = 1` and `added = "0s"` have no effect, but are allowed: a sweep needs them as its
 /// baseline.
-fn check_slowdown(target: &str, added: Option<Span>, factor: Option<f64>) -> Result<(), Problem> {
+fn check_slowdown(
+    target: &str,
+    added: Option<Duration>,
+    factor: Option<f64>,
+) -> Result<(), Problem> {
     if added.is_none() && factor.is_none() {
         let message = format!("a slow {target} needs `added` or `factor`");
         return Err(Problem::new(message).help("set added = \"100ms\", or factor = 2"));
@@ -497,7 +501,7 @@ fn check_clock(clock: &ClockFaultSpec) -> Result<(), Problem> {
 /// Resolves when a fault occurs: always, at a fixed time, or at random times.
 fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, Diagnostic> {
     if let Some(lasting) = &spec.lasting
-        && lasting.get_ref().as_constant() == Some(Span::ZERO)
+        && lasting.get_ref().as_constant() == Some(Duration::ZERO)
     {
         let message = "`for` must be longer than 0s";
         return Err(Diagnostic::unlabelled(message, lasting.span()));
@@ -524,7 +528,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
                 "set one time, such as \"30s\", or let the fault recur with `rate`",
             )
         })?,
-        None => Span::MAX,
+        None => Duration::MAX,
     };
 
     let start = resolve_start(spec.start.value().copied(), length, file)
@@ -582,7 +586,7 @@ fn check_rate(rate: &Spanned<Rate>, duration: Time) -> Result<(), Diagnostic> {
 }
 
 /// How long other locations take to detect the fault.
-fn detection_time(spec: &FaultSpec) -> Span {
+fn detection_time(spec: &FaultSpec) -> Duration {
     spec.detection_time
         .value()
         .copied()
@@ -674,7 +678,7 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     };
     let delay = detection_time(spec);
     // `resolve_schedule` already reports a duration of zero.
-    if lasting == Span::ZERO || lasting > delay {
+    if lasting == Duration::ZERO || lasting > delay {
         return;
     }
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_base::{FlowIx, LocationIx, NamespaceIx, PopulationIx, Span};
+use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx};
 use edgelag_model::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
 use edgelag_model::workload::{Mix, OpKind};
 
@@ -217,7 +217,7 @@ fn resolve_requirement(
     };
     Some(Requirement {
         step: earlier,
-        keep: needs_same.then(|| keep.unwrap_or(Span::ZERO)),
+        keep: needs_same.then(|| keep.unwrap_or(Duration::ZERO)),
         by_version: spec.by_version.value() == Some(&true),
     })
 }

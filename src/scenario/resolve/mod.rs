@@ -38,7 +38,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use edgelag_base::limits::TRIALS;
-use edgelag_base::{NamespaceIx, PopulationIx, Span, Spanned, Time};
+use edgelag_base::{Duration, NamespaceIx, PopulationIx, Spanned, Time};
 use edgelag_model::case::{Case, Namespace, Population, Rounds};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
@@ -157,8 +157,8 @@ pub(crate) fn locations_of_any_of(
     Ok(draft.faults.any_of.iter().map(name).collect())
 }
 
-/// The file with the warm-up and the duration that it leaves out. They follow from the case, so that
-/// is resolved once without them.
+/// The file with the warm-up and the duration that it leaves out. They follow from the case, so
+/// that is resolved once without them.
 fn with_times<'f>(
     file: &'f ScenarioFile,
     document: &Document,
@@ -194,7 +194,7 @@ fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result
         return Ok(());
     }
 
-    let message = if needed == Span::MAX {
+    let message = if needed == Duration::MAX {
         "a trace cannot fill caches whose entries never expire".to_owned()
     } else {
         format!("the caches need {needed} to fill, but only {warmup} of the trace can warm them up")

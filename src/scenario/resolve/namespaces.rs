@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use edgelag_base::{LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Span, Spanned, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Spanned, Time};
 use edgelag_model::cache::TierSpec;
 use edgelag_model::case::{Namespace, Population, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
@@ -34,7 +34,7 @@ use crate::text::{Diagnostic, Document, SourceRange, quoted};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
 /// clients are between 1 and 10 s.
-const DEFAULT_TIMEOUT: Span = Span::from_nanos(5_000_000_000);
+const DEFAULT_TIMEOUT: Duration = Duration::from_nanos(5_000_000_000);
 
 /// The locations that a namespace names, before the network between them is built.
 pub(super) struct NamespaceLocations {
@@ -143,7 +143,7 @@ impl<'a> NamespaceContext<'a> {
         let edge = edge.map(|edge| resolve_tier(edge, upper_rules));
         let local = spec.cache.local.value();
         let local = local.map(|local| resolve_tier(local, edge.as_ref().or(upper_rules)));
-        let list_ttl = edge.as_ref().map_or(Span::ZERO, default_list_ttl);
+        let list_ttl = edge.as_ref().map_or(Duration::ZERO, default_list_ttl);
 
         let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
@@ -250,8 +250,9 @@ impl<'a> NamespaceContext<'a> {
         positions
     }
 
-    /// A key that sorts by round-trip time. On a tie, the nodes of `from`'s own location come first.
-    fn distance(&self, from: LocationIx, to: LocationIx) -> (Option<Span>, bool) {
+    /// A key that sorts by round-trip time. On a tie, the nodes of `from`'s own location come
+    /// first.
+    fn distance(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, bool) {
         let location_of = |at| enclosing_location(self.locations, at);
         let is_remote = location_of(from) != location_of(to);
         (self.network.distance(from, to), is_remote)
@@ -383,7 +384,7 @@ impl<'a> NamespaceContext<'a> {
 
     /// The timeout of requests to the replicas. If the scenario sets none, the namespace gets the
     /// default timeout only if a request could otherwise wait forever.
-    fn timeout(&self, placement: &Placement, policy: &Policy) -> Option<Span> {
+    fn timeout(&self, placement: &Placement, policy: &Policy) -> Option<Duration> {
         if let Some(&timeout) = self.spec().timeout.value() {
             return Some(timeout);
         }
@@ -417,9 +418,13 @@ impl<'a> NamespaceContext<'a> {
 
 /// A list is kept until an edge cache would fetch a value again. Nothing purges a list, so it does
 /// not inherit a TTL without an end.
-fn default_list_ttl(edge: &TierSpec) -> Span {
+fn default_list_ttl(edge: &TierSpec) -> Duration {
     let ttl = edge.lifetimes().mean_until_renewal();
-    if ttl == Span::MAX { Span::ZERO } else { ttl }
+    if ttl == Duration::MAX {
+        Duration::ZERO
+    } else {
+        ttl
+    }
 }
 
 /// The rules of a tier. A cap, or a TTL below the minimum of a service, may be shorter than its

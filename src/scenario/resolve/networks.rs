@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 
 use edgelag_base::dist::{Dist, DistSpec};
 use edgelag_base::limits::{LINKED_PAIRS, LINKS, LOCATIONS};
-use edgelag_base::{LocationIx, Problem, Span, Spanned};
+use edgelag_base::{Duration, LocationIx, Problem, Spanned};
 use edgelag_model::network::{
     GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
@@ -20,11 +20,11 @@ use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 
 /// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
 /// guide, page Network.
-const RTT_WITHIN_A_LOCATION: Span = Span::from_nanos(100_000);
+const RTT_WITHIN_A_LOCATION: Duration = Duration::from_nanos(100_000);
 
 /// Round-trip time between two nodes of a location: the median between the availability zones of a
 /// region, from the same measurements.
-const RTT_BETWEEN_NODES: Span = Span::from_nanos(1_550_000);
+const RTT_BETWEEN_NODES: Duration = Duration::from_nanos(1_550_000);
 
 /// The network of a scenario that sets neither `rtt` nor `legs`.
 const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
@@ -66,7 +66,7 @@ struct RouteEnds {
 }
 
 impl RouteEnds {
-    fn of(route: &Route) -> RouteEnds {
+    fn new(route: &Route) -> RouteEnds {
         RouteEnds {
             from: route.from.clone(),
             to: route.to.clone(),
@@ -94,7 +94,7 @@ impl NetworkCache {
         let locations = table.used();
 
         let node = document.get("network");
-        let route_ends: Vec<RouteEnds> = routes.iter().map(RouteEnds::of).collect();
+        let route_ends: Vec<RouteEnds> = routes.iter().map(RouteEnds::new).collect();
         if let Some(last) = &self.last
             && last.node.as_ref() == node
             && last.locations == locations
@@ -205,7 +205,7 @@ fn routes_to_nodes(locations: &[Location]) -> Vec<Route> {
         from: Some(from),
         to: Some(to),
         legs: Leg::ALL.map(|leg| {
-            matches!(leg, Leg::Request | Leg::Response).then(|| Dist::constant(Span::ZERO))
+            matches!(leg, Leg::Request | Leg::Response).then(|| Dist::constant(Duration::ZERO))
         }),
     };
     let mut routes = Vec::new();
@@ -229,7 +229,7 @@ impl NetworkBuilder<'_> {
     fn build(self, files: &Files) -> Result<Network, Problem> {
         match self.spec.rtt.value() {
             // `network.legs` sets the delays itself, so nothing is added for the distance.
-            None if self.spec.legs.is_some() => Ok(self.build_constant(Span::ZERO)),
+            None if self.spec.legs.is_some() => Ok(self.build_constant(Duration::ZERO)),
             None => self.build_geographic(DEFAULT_GEOGRAPHY),
             Some(RttSpec::Constant(rtt)) => Ok(self.build_constant(*rtt)),
             Some(RttSpec::Geo(geography)) => self.build_geographic(*geography),
@@ -240,9 +240,9 @@ impl NetworkBuilder<'_> {
         }
     }
 
-    fn build_constant(self, rtt: Span) -> Network {
+    fn build_constant(self, rtt: Duration) -> Network {
         let between = |a, b| match relation(self.locations, a, b) {
-            Relation::SamePlace => Span::ZERO,
+            Relation::SamePlace => Duration::ZERO,
             // Nodes are never farther apart than locations.
             Relation::Siblings => rtt.min(RTT_BETWEEN_NODES),
             Relation::Remote => rtt,
@@ -275,7 +275,7 @@ impl NetworkBuilder<'_> {
                 return rtt;
             }
             let millis = world.round_trip_ms(geography.profile, &distances[a], &distances[b]);
-            Span::from_millis_f64(millis)
+            Duration::from_millis_f64(millis)
         };
 
         let jitter = self.spec.jitter.clone().unwrap_or_else(default_jitter);
@@ -381,7 +381,7 @@ enum Relation {
 
 impl Relation {
     /// The default round-trip time within a location; `None` between locations.
-    fn local_round_trip(self) -> Option<Span> {
+    fn local_round_trip(self) -> Option<Duration> {
         match self {
             Relation::SamePlace => Some(RTT_WITHIN_A_LOCATION),
             Relation::Siblings => Some(RTT_BETWEEN_NODES),
@@ -406,7 +406,7 @@ fn look_up<'t>(
     locations: &[Location],
     from: LocationIx,
     to: LocationIx,
-) -> Option<&'t Dist<Span>> {
+) -> Option<&'t Dist<Duration>> {
     let name = |at| &locations[enclosing_location(locations, at)].name;
     table.between(name(from), name(to))
 }
@@ -415,8 +415,8 @@ fn look_up<'t>(
 ///
 /// Public measurements of 2026 show a log-normal jitter with a median of 0.2 ms and sigma 0.9 on
 /// the round trip. That each direction contributes half is an assumption.
-fn default_jitter() -> Dist<Span> {
-    let median = Span::from_nanos(100_000);
+fn default_jitter() -> Dist<Duration> {
+    let median = Duration::from_nanos(100_000);
     Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
 }
 
@@ -439,7 +439,7 @@ fn read_matrix(path: &str, files: &Files) -> Result<RoundTrips, Problem> {
     RoundTrips::from_csv(&bytes).map_err(|reason| Problem::new(format!("`{path}`: {reason}")))
 }
 
-fn table_of_pairs(between: &IndexMap<String, IndexMap<String, Dist<Span>>>) -> RoundTrips {
+fn table_of_pairs(between: &IndexMap<String, IndexMap<String, Dist<Duration>>>) -> RoundTrips {
     let mut pairs = Vec::new();
     for (from, destinations) in between {
         for (to, rtt) in destinations {

@@ -1,6 +1,6 @@
 //! Resolves `servers`, `service` and `queue` of namespaces, cache tiers and sites into stations.
 
-use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, StationIx};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
 use edgelag_model::station::{
     ServerRole, ServiceKind, ServiceSpec, ServiceTimes, StationOwner, StationSpec,
@@ -62,7 +62,7 @@ impl ServerSettings {
             servers: self.servers,
             service: self.service.clone(),
             mean_service: ServiceKind::ALL.map(|kind| {
-                let mean_nanos = self.service.of(kind)?.clamped_mean(Span::MAX);
+                let mean_nanos = self.service.of(kind)?.clamped_mean(Duration::MAX);
                 Some(mean_nanos / 1e9)
             }),
             // Without a limit on the servers, nothing waits.

@@ -1,6 +1,6 @@
 //! When a fault, a peak or a flash crowd starts.
 
-use edgelag_base::{Problem, Span, Time};
+use edgelag_base::{Duration, Problem, Time};
 
 use crate::spec::file::ScenarioFile;
 
@@ -9,10 +9,10 @@ use crate::spec::file::ScenarioFile;
 /// Without a `start`, the incident lies in the middle of the measured time. The system has then
 /// settled, and there is as much time for a baseline as for the recovery.
 pub(super) fn resolve_start(
-    start: Option<Span>,
-    length: Span,
+    start: Option<Duration>,
+    length: Duration,
     file: &ScenarioFile,
-) -> Result<Span, Problem> {
+) -> Result<Duration, Problem> {
     let duration = file.end_time();
     if let Some(start) = start {
         if Time::ZERO + start >= duration {

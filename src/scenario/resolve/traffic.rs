@@ -4,7 +4,7 @@
 use std::iter::zip;
 
 use edgelag_base::geography::Coordinates;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Problem, Rate, Span, Spanned, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Problem, Rate, Spanned, Time};
 use edgelag_model::case::{FlashCrowd, LocationShare, Stream, Trace};
 use edgelag_model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
@@ -240,7 +240,9 @@ impl TrafficContext<'_> {
 
     fn check_arrivals(&self, arrivals: &ArrivalsSpec) -> Result<(), Problem> {
         match *arrivals {
-            ArrivalsSpec::Every(Span::ZERO) => Err(Problem::new("`every` must be longer than 0s")),
+            ArrivalsSpec::Every(Duration::ZERO) => {
+                Err(Problem::new("`every` must be longer than 0s"))
+            }
             ArrivalsSpec::Closed { .. } if self.spec.sessions.is_some() => {
                 let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
                 Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
@@ -267,11 +269,11 @@ impl TrafficContext<'_> {
     }
 
     /// The closed loop of each location.
-    fn closed_loops(&self, clients: u32, think: Span) -> Result<Vec<ArrivalProcess>, Problem> {
+    fn closed_loops(&self, clients: u32, think: Duration) -> Result<Vec<ArrivalProcess>, Problem> {
         /// Products such as 1.1 × 50 are whole numbers only up to rounding errors.
         const TOLERANCE: f64 = 1e-9;
         /// Simulated time must advance even if responses take none.
-        const MIN_THINK: Span = Span::from_nanos(1_000);
+        const MIN_THINK: Duration = Duration::from_nanos(1_000);
 
         let scaled = f64::from(clients) * self.file.traffic_factor();
         if (scaled - scaled.round()).abs() > TOLERANCE * scaled {
@@ -351,7 +353,7 @@ impl TrafficContext<'_> {
             ));
         }
 
-        match Pulses::new(spec.at.clone(), spec.lasting, Span::ZERO) {
+        match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
             Ok(pulses) => Some(pulses),
             Err(problem) => {
                 errors.push(Diagnostic::from_problem(problem, place));
@@ -566,10 +568,10 @@ impl TrafficContext<'_> {
 }
 
 /// Periodic arrivals that are `factor` times as frequent as one per `period`.
-fn periodic_arrivals(period: Span, factor: f64) -> ArrivalProcess {
+fn periodic_arrivals(period: Duration, factor: f64) -> ArrivalProcess {
     if factor == 0.0 {
         return ArrivalProcess::Steady(0.0);
     }
     let nanos = period.as_nanos() as f64 / factor;
-    ArrivalProcess::Every(Span::from_nanos_f64(nanos.max(1.0)))
+    ArrivalProcess::Every(Duration::from_nanos_f64(nanos.max(1.0)))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_base::{LocationIx, Probability, Span, Spanned, Time};
+use edgelag_base::{Duration, LocationIx, Probability, Spanned, Time};
 use edgelag_model::cache::TierSpec;
 use edgelag_model::case::{Population, VisibilityPlan};
 use edgelag_model::replication::{Policy, ReadPath};
@@ -123,14 +123,14 @@ impl VisibilityContext<'_> {
     }
 
     /// How long an overwritten value is usually still served from caches.
-    fn stale_lifetime(&self) -> Span {
-        let mut lifetime = Span::ZERO;
+    fn stale_lifetime(&self) -> Duration {
+        let mut lifetime = Duration::ZERO;
         for tier in &self.tiers {
             lifetime += stale_lifetime_in(tier);
         }
 
         // If nothing ends it, the second half of the trial shows as much as can be seen.
-        if lifetime == Span::MAX {
+        if lifetime == Duration::MAX {
             return self.duration.since(self.warmup).half();
         }
         lifetime
@@ -223,11 +223,11 @@ impl VisibilityContext<'_> {
 
 /// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
 /// ends, mostly within the interval of batches and twice its mean delay.
-fn stale_lifetime_in(tier: &TierSpec) -> Span {
+fn stale_lifetime_in(tier: &TierSpec) -> Duration {
     let longest = tier.lifetimes().max_until_renewal();
     match &tier.purge {
         Some(purge) if purge.may_arrive() => {
-            longest.min(purge.batch + Span::from_nanos_f64(2.0 * purge.mean_delay(longest)))
+            longest.min(purge.batch + Duration::from_nanos_f64(2.0 * purge.mean_delay(longest)))
         }
         _ => longest,
     }
@@ -243,14 +243,14 @@ fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
 
 /// The default delays of probes, for caches that serve overwritten values for `lifetime`. The list
 /// is unsorted and can contain duplicates.
-fn default_delays(lifetime: Span) -> Vec<Span> {
-    let mut delays = vec![Span::ZERO];
+fn default_delays(lifetime: Duration) -> Vec<Duration> {
+    let mut delays = vec![Duration::ZERO];
 
     // 1 ms, 2 ms, 5 ms, 10 ms, 20 ms and so on, until a delay reaches `last`.
-    let last = Span::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
+    let last = Duration::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
     'decades: for decade in 0..15 {
         for step in [1, 2, 5] {
-            let delay = Span::from_nanos(step * FIRST_DELAY_NANOS * 10u64.pow(decade));
+            let delay = Duration::from_nanos(step * FIRST_DELAY_NANOS * 10u64.pow(decade));
             delays.push(delay);
             if delay >= last {
                 break 'decades;
@@ -261,7 +261,7 @@ fn default_delays(lifetime: Span) -> Vec<Span> {
     // Visibility changes most within the lifetime, so add steps of a tenth of the lifetime, up to
     // just after its end.
     for tenths in 1..=11 {
-        delays.push(Span::from_nanos(lifetime.as_nanos() / 10 * tenths));
+        delays.push(Duration::from_nanos(lifetime.as_nanos() / 10 * tenths));
     }
     delays
 }

@@ -22,7 +22,7 @@ const SHARE_OF_MANY_KEYS: f64 = 0.01;
 /// If the busiest clients have less than this share of the operations, isolated writes cause them.
 const SHARE_OF_BUSY_CLIENTS: f64 = 0.001;
 
-/// The remedies that change no rate, key or cache.
+/// The fixes that change no rate, key or cache.
 const SHORTER_OR_SPLIT: &str = "a shorter `duration` keeps hits and stale reads, but widens the \
                                 intervals; `--shard` spreads the trials over machines";
 
@@ -41,7 +41,7 @@ pub(crate) fn refusal(
 ) -> Diagnostic {
     let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
     with_place_of(Diagnostic::unlabelled(message, place), obstacle, document)
-        .with_help(&obstacle.remedy)
+        .with_help(&obstacle.fix)
         .with_help("or simulate all operations: sample = \"off\"")
         .with_help(SHORTER_OR_SPLIT)
 }
@@ -66,7 +66,7 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
     };
     with_place_of(error, &obstacle, document)
         .with_help(format!("{what}: {}", obstacle.reason))
-        .with_help(obstacle.remedy)
+        .with_help(obstacle.fix)
 }
 
 /// The warning about a case whose trials take long although the scenario allows a sample.
@@ -91,7 +91,7 @@ pub(crate) fn size_warning(
     Some(format!(
         "each trial simulates {operations:.0e} operations, because {what}: {}{key}; {}; otherwise \
          {SHORTER_OR_SPLIT}",
-        obstacle.reason, obstacle.remedy
+        obstacle.reason, obstacle.fix
     ))
 }
 
@@ -119,11 +119,11 @@ fn excess_of(case: &Case) -> Option<Excess> {
             reason: "each city and coordinator must learn the quantile after which it hedges"
                 .to_owned(),
             key: String::new(),
-            remedy: "hedge after a fixed time; it then no longer follows the latencies".to_owned(),
+            fix: "hedge after a fixed time; it then no longer follows the latencies".to_owned(),
         };
         return excess("a sample needs many reads", obstacle);
     }
-    if let Some(obstacle) = case.obstacle_to_stretches() {
+    if let Some(obstacle) = case.obstacle_to_windows() {
         return excess("a sample needs the whole duration", obstacle);
     }
     if let Some(obstacle) = case.obstacle_to_thinning(busiest) {
@@ -135,7 +135,7 @@ fn excess_of(case: &Case) -> Option<Excess> {
                  and peaks, and for some TTLs"
             .to_owned(),
         key: String::new(),
-        remedy: "shorten the warm-up, faults and peaks if they outlast some TTLs; their share of \
+        fix: "shorten the warm-up, faults and peaks if they outlast some TTLs; their share of \
                  the whole run then falls"
             .to_owned(),
     };
@@ -144,7 +144,7 @@ fn excess_of(case: &Case) -> Option<Excess> {
 
 /// The obstacle of caches that are so small that few keys can stand for many.
 fn small_caches(case: &Case) -> Option<SamplingObstacle> {
-    let capacities = Capacities::of(case);
+    let capacities = Capacities::new(case);
     for (position, namespace) in case.namespaces.iter().enumerate() {
         let widest = capacities.widest_stratum(NamespaceIx::from_position(position));
         let least_keys = namespace.catalogue.count() as f64 / f64::from(widest);
@@ -156,7 +156,7 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
                     namespace.name
                 ),
                 key: "*.capacity".to_owned(),
-                remedy: "remove their limit; more reads then hit, and more are stale".to_owned(),
+                fix: "remove their limit; more reads then hit, and more are stale".to_owned(),
             });
         }
     }

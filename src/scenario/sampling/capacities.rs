@@ -5,7 +5,7 @@
 //! unequal rates of sampling). A cache then behaves as with all keys if many such entries fit into
 //! it, and if thinned hits still keep the hot ones there.
 
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, EvictionSpec, Limit, Tier};
 use edgelag_model::case::{CacheGroup, Case, KeyMix};
 
@@ -37,7 +37,7 @@ struct LimitedCache {
 }
 
 impl<'a> Capacities<'a> {
-    pub(super) fn of(case: &'a Case) -> Capacities<'a> {
+    pub(super) fn new(case: &'a Case) -> Capacities<'a> {
         let mut capacities = Capacities {
             case,
             by_namespace: vec![Vec::new(); case.namespaces.len()],
@@ -50,7 +50,7 @@ impl<'a> Capacities<'a> {
             return capacities;
         }
 
-        let loads = Loads::of(case);
+        let loads = Loads::new(case);
         for at in (0..case.locations.len()).map(LocationIx::from_position) {
             for tier in [Tier::Local, Tier::Edge, Tier::Upper] {
                 capacities.add_caches(&loads, tier, at);
@@ -59,7 +59,8 @@ impl<'a> Capacities<'a> {
         capacities
     }
 
-    /// Adds the caches of a tier at a location to each namespace that uses them, if they are limited.
+    /// Adds the caches of a tier at a location to each namespace that uses them, if they are
+    /// limited.
     fn add_caches(&mut self, loads: &Loads, tier: Tier, at: LocationIx) {
         let case = self.case;
         let served: Vec<Load> = (0..case.namespaces.len())
@@ -140,7 +141,7 @@ impl<'a> Capacities<'a> {
 
     /// Whether the edge caches and upper caches replace their contents within this time, so that
     /// they are as full as in a long run.
-    pub(super) fn fill_within(&self, time: Span) -> bool {
+    pub(super) fn fill_within(&self, time: Duration) -> bool {
         for (position, caches) in self.by_namespace.iter().enumerate() {
             let index = NamespaceIx::from_position(position);
             let key_count = self.case.namespaces[index].catalogue.count() as f64;
@@ -149,7 +150,7 @@ impl<'a> Capacities<'a> {
                 continue;
             };
 
-            let keys = KeyMix::of_reads(self.case, index);
+            let keys = KeyMix::for_reads(self.case, index);
             let requests = TURNOVERS * requests_to_fill(entries, &keys, key_count);
             let slowest = shared.map(|cache| cache.own_gets);
             if slowest.fold(f64::INFINITY, f64::min) * time.as_secs_f64() < requests {
@@ -181,7 +182,7 @@ struct Load {
 }
 
 impl Loads {
-    fn of(case: &Case) -> Loads {
+    fn new(case: &Case) -> Loads {
         let mut rates = vec![vec![Load::default(); case.locations.len()]; case.namespaces.len()];
         for clients in &case.populations {
             for stream in &clients.streams {

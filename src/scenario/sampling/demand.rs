@@ -46,7 +46,7 @@ pub(super) struct Rates {
 }
 
 impl<'a> Demands<'a> {
-    pub(super) fn of(case: &'a Case) -> Demands<'a> {
+    pub(super) fn new(case: &'a Case) -> Demands<'a> {
         let group_of = groups_of_namespaces(case);
 
         let mut groups: Vec<Group> = Vec::new();

@@ -1,4 +1,4 @@
-//! How long traffic must run before and after a stretch, so that the stretch is like the time
+//! How long traffic must run before and after a window, so that the window is like the time
 //! around it, and after a fault, until the time is calm again.
 //!
 //! An operation can act long after it has begun: its client waits and tries again, its write lags,
@@ -9,7 +9,7 @@
 use std::ops::Range;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{NamespaceIx, Span, Time};
+use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::cache::PurgeSpec;
 use edgelag_model::case::{Case, ChangeStream, Flow, Namespace, Population};
 use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
@@ -19,18 +19,18 @@ use edgelag_model::workload::OpKind;
 use crate::start::longest_lead;
 
 /// Even without caches and lags, operations are in flight for a moment.
-const MIN_MARGIN: Span = Span::from_nanos(1_000_000_000);
+const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
 /// The one-way delay to the other side of the world.
-const LONGEST_TRIP: Span = Span::from_nanos(200_000_000);
+const LONGEST_TRIP: Duration = Duration::from_nanos(200_000_000);
 /// A margin covers all but one in this many random waits.
 const COVERED_WAITS: f64 = 1_000.0;
 /// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
-/// of them are in a margin, and twice as many in a stretch, which makes the error at most 1 %.
+/// of them are in a margin, and twice as many in a window, which makes the error at most 1 %.
 const WRITES_AT_THE_LIMIT: f64 = 25.0;
 
 /// The time after which clients, caches and replicas no longer show that traffic has paused.
-pub(super) fn margin(case: &Case) -> Span {
-    let mut of_clients = Span::ZERO;
+pub(super) fn margin(case: &Case) -> Duration {
+    let mut of_clients = Duration::ZERO;
     for clients in &case.populations {
         of_clients = of_clients.max(duration_of_operation(case, clients));
     }
@@ -38,8 +38,8 @@ pub(super) fn margin(case: &Case) -> Span {
         of_clients = of_clients.max(duration_of_flow(case, flow));
     }
 
-    let mut of_writes = Span::ZERO;
-    let mut of_quotas = Span::ZERO;
+    let mut of_writes = Duration::ZERO;
+    let mut of_quotas = Duration::ZERO;
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let namespace = &case.namespaces[index];
         let mut spread = spread_of_write(case, namespace);
@@ -51,7 +51,7 @@ pub(super) fn margin(case: &Case) -> Span {
 
         if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
             let seconds = WRITES_AT_THE_LIMIT * limit.burst() / limit.as_per_second();
-            of_quotas = of_quotas.max(Span::from_nanos_f64(seconds * 1e9));
+            of_quotas = of_quotas.max(Duration::from_nanos_f64(seconds * 1e9));
         }
     }
 
@@ -63,20 +63,20 @@ pub(super) fn margin(case: &Case) -> Span {
 }
 
 /// How long a fault of this `length` keeps acting after its end, before things begin to recover.
-pub(super) fn aftermath(case: &Case, fault: &Fault, length: Span) -> Span {
+pub(super) fn aftermath(case: &Case, fault: &Fault, length: Duration) -> Duration {
     let of_effect = match &fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => {
-            Span::from_nanos_f64(ahead.abs() + drift.abs() * length.as_nanos() as f64)
+            Duration::from_nanos_f64(ahead.abs() + drift.abs() * length.as_nanos() as f64)
         }
         FaultEffect::Slow { added, .. } => *added,
         FaultEffect::Link { impairment, .. } => match *impairment {
             LinkImpairment::Slow { added, factor } => {
-                added + Span::from_nanos_f64(factor * LONGEST_TRIP.as_nanos() as f64)
+                added + Duration::from_nanos_f64(factor * LONGEST_TRIP.as_nanos() as f64)
             }
             LinkImpairment::Down | LinkImpairment::Lossy(_) => time_to_catch_up(case, length),
         },
         FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => time_to_catch_up(case, length),
-        FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Span::ZERO,
+        FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Duration::ZERO,
     };
     of_effect + fault.detection_time
 }
@@ -94,7 +94,7 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
         let election = namespace
             .policy
             .election()
-            .map_or(Span::ZERO, |it| it.timeout + it.timeout);
+            .map_or(Duration::ZERO, |it| it.timeout + it.timeout);
 
         for (_, fault) in case.faults_affecting(index) {
             if let Schedule::At { from, .. } = fault.schedule {
@@ -117,10 +117,10 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
 }
 
 /// How long replicas can need for the writes that they have missed in this time.
-fn time_to_catch_up(case: &Case, missed: Span) -> Span {
+fn time_to_catch_up(case: &Case, missed: Duration) -> Duration {
     let seconds = missed.as_secs_f64() * case.highest_factor();
 
-    let mut longest = Span::ZERO;
+    let mut longest = Duration::ZERO;
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let sources = case.streams_into(index).map(|changes| changes.source);
         let writers = sources.chain([index]).flat_map(|it| case.clients(it));
@@ -134,7 +134,7 @@ fn time_to_catch_up(case: &Case, missed: Span) -> Span {
 }
 
 /// How long a client can wait between its first request and its last one.
-fn duration_of_operation(case: &Case, clients: &Population) -> Span {
+fn duration_of_operation(case: &Case, clients: &Population) -> Duration {
     let Population {
         // A sample with writes after misses has no gaps in time.
         miss_writers: _,
@@ -182,8 +182,8 @@ fn duration_of_operation(case: &Case, clients: &Population) -> Span {
     duration
 }
 
-fn duration_of_flow(case: &Case, flow: &Flow) -> Span {
-    let mut duration = Span::ZERO;
+fn duration_of_flow(case: &Case, flow: &Flow) -> Duration {
+    let mut duration = Duration::ZERO;
     for step in &flow.steps {
         let attempt = duration_of_operation(case, &case.populations[step.population]);
         duration += longest(step.after.as_ref());
@@ -196,23 +196,24 @@ fn duration_of_flow(case: &Case, flow: &Flow) -> Span {
 }
 
 /// The duration of all attempts, and of the longest waits between them.
-fn with_retries(attempt: Span, retries: Retries) -> Span {
-    let stretch = 1.0 + retries.jitter.share();
+fn with_retries(attempt: Duration, retries: Retries) -> Duration {
+    let jitter_factor = 1.0 + retries.jitter.share();
 
     let mut duration = attempt;
     for earlier in 0..retries.retries {
-        duration += Span::from_nanos_f64(stretch * retries.mean_backoff_nanos(earlier)) + attempt;
+        duration +=
+            Duration::from_nanos_f64(jitter_factor * retries.mean_backoff_nanos(earlier)) + attempt;
     }
     duration
 }
 
 /// How long a write can still reach replicas and caches, or win against later writes.
-fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
+fn spread_of_write(case: &Case, namespace: &Namespace) -> Duration {
     let mut spread = match namespace.policy.rare_lag(COVERED_WAITS) {
         // Only its author knows its lags, and has chosen the warm-up by them.
         _ if namespace.policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
         // Its replicas have timers that continue in the gaps, or a sample has no gaps.
-        Span::MAX => Span::ZERO,
+        Duration::MAX => Duration::ZERO,
         lag => lag,
     };
 
@@ -225,7 +226,7 @@ fn spread_of_write(case: &Case, namespace: &Namespace) -> Span {
     spread + purges.map(delay_of_purge).max().unwrap_or_default()
 }
 
-fn delay_of_purge(purge: &PurgeSpec) -> Span {
+fn delay_of_purge(purge: &PurgeSpec) -> Duration {
     let PurgeSpec {
         batch,
         delay,
@@ -239,7 +240,7 @@ fn delay_of_purge(purge: &PurgeSpec) -> Span {
     *batch + longest(delay.as_ref()) + repeat_after.unwrap_or_default()
 }
 
-fn delay_of_changes(changes: &ChangeStream) -> Span {
+fn delay_of_changes(changes: &ChangeStream) -> Duration {
     let ChangeStream {
         lag,
         batch,
@@ -251,6 +252,8 @@ fn delay_of_changes(changes: &ChangeStream) -> Span {
     longest(lag.as_ref()) + *batch
 }
 
-fn longest(wait: Option<&Dist<Span>>) -> Span {
-    wait.map_or(Span::ZERO, |wait| wait.quantile(1.0 - 1.0 / COVERED_WAITS))
+fn longest(wait: Option<&Dist<Duration>>) -> Duration {
+    wait.map_or(Duration::ZERO, |wait| {
+        wait.quantile(1.0 - 1.0 / COVERED_WAITS)
+    })
 }

@@ -1,6 +1,6 @@
 //! Plans the [`Sample`] of a large case: how much time, and which keys, its trials can afford.
 //!
-//! Every plan gives the right expectation; a good one gives narrow intervals. Long stretches are
+//! Every plan gives the right expectation; a good one gives narrow intervals. Long windows are
 //! better than many keys, because margins are wasted and the few hottest keys cause most of the
 //! variance. So time gets as much as the coarsest sample of keys can afford with half of the
 //! operations, and further keys use up the rest.
@@ -14,7 +14,7 @@ pub(crate) mod queues;
 mod strata;
 mod weights;
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Sample};
 use edgelag_model::hedge_delay::HedgeAfter;
 
@@ -32,9 +32,9 @@ pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
 /// The work of a sampled trial whose duration edgelag has chosen, if it is sampled early.
 pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
-/// A shorter stretch is not worth its few operations unless it saves this factor of the work.
+/// A shorter window is not worth its few operations unless it saves this factor of the work.
 const LEAST_SAVING: f64 = 1.25;
-/// With fewer writes that matter in a trial, it pays to give rare ones stretches of their own.
+/// With fewer writes that matter in a trial, it pays to give rare ones windows of their own.
 const FEW_WRITES: f64 = 10.0;
 /// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
 /// those are 1 % of the reads.
@@ -58,12 +58,12 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
     let planner = Planner {
         case,
         operations,
-        demands: Demands::of(case),
-        capacities: Capacities::of(case),
-        calendar: Calendar::of(case, start),
+        demands: Demands::new(case),
+        capacities: Capacities::new(case),
+        calendar: Calendar::new(case, start),
     };
 
-    let plain = planner.sample(planner.longest_affordable_stretches())?;
+    let plain = planner.sample(planner.longest_affordable_windows())?;
     if has_few_writes(case, &plain)
         && case.may_split_rare_writes()
         && let Some(paired) = planner
@@ -104,17 +104,17 @@ impl Planner<'_> {
         f64::max(self.operations / 2.0, LEAST_SAVING * least)
     }
 
-    fn longest_affordable_stretches(&self) -> Schedule {
-        let shortest = self.calendar.shortest_stretch();
-        let affordable = self.affordable_work(&self.calendar.with_stretches_of(shortest));
+    fn longest_affordable_windows(&self) -> Schedule {
+        let shortest = self.calendar.shortest_window();
+        let affordable = self.affordable_work(&self.calendar.with_windows_of(shortest));
 
-        let mut stretch = self.calendar.longest_stretch();
+        let mut window = self.calendar.longest_window();
         loop {
-            let schedule = self.calendar.with_stretches_of(stretch);
-            if stretch == shortest || self.allocation(&schedule).least_work() <= affordable {
+            let schedule = self.calendar.with_windows_of(window);
+            if window == shortest || self.allocation(&schedule).least_work() <= affordable {
                 return schedule;
             }
-            stretch = shorter(stretch).max(shortest);
+            window = shorter(window).max(shortest);
         }
     }
 
@@ -179,7 +179,7 @@ fn has_few_writes(case: &Case, sample: &Sample) -> bool {
 
 /// Whether a periodic writer could write twice in a window. A sample draws at most one such write.
 fn repeats_writes(case: &Case, sample: &Sample) -> bool {
-    let window = sample.rare_writes.map_or(0.0, |it| it.window);
+    let window = sample.rare_writes.map_or(0.0, |it| it.padded_window);
     let writers = case.namespace_indices().flat_map(|it| case.writers(it));
     let streams = writers.flat_map(|it| &case.arriving(it).streams);
     let mut periods = streams.filter_map(|it| it.process.period());
@@ -235,6 +235,6 @@ fn work_for_hedges(case: &Case) -> f64 {
     OPERATIONS_OF_A_HEDGER * hedgers as f64
 }
 
-fn shorter(stretch: Span) -> Span {
-    Span::from_nanos(stretch.as_nanos() / 3 * 2)
+fn shorter(window: Duration) -> Duration {
+    Duration::from_nanos(window.as_nanos() / 3 * 2)
 }

@@ -1,8 +1,8 @@
-//! Cuts the duration into periods. Only calm ones are represented by a stretch.
+//! Cuts the duration into periods. Only calm ones are represented by a window.
 
 use std::ops::Range;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
 
 use super::margin::{aftermath, margin, writes_in_flight};
@@ -12,12 +12,12 @@ use crate::spec::file::StartSpec;
 /// together need some lifetimes to fall out of step.
 const MARGINS_TO_RECOVER: u64 = 3;
 /// If the rate follows the day, no period is longer than two hours, or than one slice.
-const LONGEST_DAILY_PERIOD: Span = Span::from_nanos(2 * 3_600_000_000_000);
+const LONGEST_DAILY_PERIOD: Duration = Duration::from_nanos(2 * 3_600_000_000_000);
 
 /// Which parts of the duration of a case are calm.
 pub(super) struct Calendar {
     /// See [`Sample::margin`](edgelag_model::case::Sample::margin).
-    pub(super) margin: Span,
+    pub(super) margin: Duration,
     /// When the first clients begin.
     begins: Time,
     periods: Vec<UnweightedPeriod>,
@@ -41,7 +41,7 @@ pub(super) struct Schedule {
 }
 
 impl Calendar {
-    pub(super) fn of(case: &Case, start: StartSpec) -> Calendar {
+    pub(super) fn new(case: &Case, start: StartSpec) -> Calendar {
         let margin = margin(case);
         let eventful = eventful_times(case, start, margin);
         let start_of = |slice| start_of_slice(case.duration, slice);
@@ -80,30 +80,30 @@ impl Calendar {
         }
     }
 
-    /// With a shorter stretch, margins would take more than half of the work.
-    pub(super) fn shortest_stretch(&self) -> Span {
+    /// With a shorter window, margins would take more than half of the work.
+    pub(super) fn shortest_window(&self) -> Duration {
         self.margin + self.margin
     }
 
-    /// With a stretch of this length, all time is measured.
-    pub(super) fn longest_stretch(&self) -> Span {
+    /// With a window of this length, all time is measured.
+    pub(super) fn longest_window(&self) -> Duration {
         let lengths = self.periods.iter().map(UnweightedPeriod::length);
-        lengths.fold(self.shortest_stretch(), Span::max)
+        lengths.fold(self.shortest_window(), Duration::max)
     }
 
-    /// The periods, if each calm one is measured for at least `stretch`.
-    pub(super) fn with_stretches_of(&self, stretch: Span) -> Schedule {
+    /// The periods, if each calm one is measured for at least `window`.
+    pub(super) fn with_windows_of(&self, window: Duration) -> Schedule {
         let mut periods = Vec::new();
-        let mut simulated = Span::ZERO;
+        let mut simulated = Duration::ZERO;
         let mut gaps = Vec::new();
         for unweighted in &self.periods {
             let mut period = SampledPeriod {
                 slices: unweighted.slices.clone(),
                 times: unweighted.times.clone(),
-                weight: (unweighted.length().as_nanos() / stretch.as_nanos()).max(1),
+                weight: (unweighted.length().as_nanos() / window.as_nanos()).max(1),
             };
 
-            let with_margins = period.stretch_length() + self.margin + self.margin;
+            let with_margins = period.window_length() + self.margin + self.margin;
             if unweighted.is_calm && with_margins < unweighted.length() {
                 simulated += with_margins;
                 gaps.push((unweighted.length() - with_margins).as_secs_f64());
@@ -129,7 +129,7 @@ impl Calendar {
     /// time is calm, and far longer than the margin.
     pub(super) fn in_pairs(&self, duration: Time) -> Vec<Schedule> {
         /// A window must fit into its period, with a pause on either side.
-        const MIN_STRETCHES: u64 = 4;
+        const MIN_WINDOWS: u64 = 4;
 
         if !self.periods.iter().all(|period| period.is_calm) {
             return Vec::new();
@@ -152,12 +152,12 @@ impl Calendar {
                 ..*self
             };
 
-            let mut schedule = calendar.with_stretches_of(self.shortest_stretch());
-            let stretches = schedule.periods.iter().map(|period| period.weight).min();
-            if let Some(stretches @ MIN_STRETCHES..) = stretches {
+            let mut schedule = calendar.with_windows_of(self.shortest_window());
+            let windows = schedule.periods.iter().map(|period| period.weight).min();
+            if let Some(windows @ MIN_WINDOWS..) = windows {
                 schedule.rare_writes = Some(RareWrites {
-                    window: schedule.simulated_seconds / schedule.periods.len() as f64,
-                    stretches: stretches as f64,
+                    padded_window: schedule.simulated_seconds / schedule.periods.len() as f64,
+                    windows: windows as f64,
                 });
                 schedules.push(schedule);
             }
@@ -167,25 +167,25 @@ impl Calendar {
 }
 
 impl UnweightedPeriod {
-    fn length(&self) -> Span {
+    fn length(&self) -> Duration {
         self.times.end.since(self.times.start)
     }
 }
 
 fn start_of_slice(duration: Time, slice: usize) -> Time {
-    let start = Time::ZERO + Span::from_nanos(slice_width(duration).as_nanos() * slice as u64);
+    let start = Time::ZERO + Duration::from_nanos(slice_width(duration).as_nanos() * slice as u64);
     start.min(duration)
 }
 
-/// The times that no stretch can stand for: the warm-up, a cold start, and incidents until things
+/// The times that no window can stand for: the warm-up, a cold start, and incidents until things
 /// have recovered.
-fn eventful_times(case: &Case, start: StartSpec, margin: Span) -> Vec<Range<Time>> {
+fn eventful_times(case: &Case, start: StartSpec, margin: Duration) -> Vec<Range<Time>> {
     let always = Time::ZERO..case.duration;
     if !case.may_sample_time() {
         return vec![always];
     }
 
-    let recovery = Span::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
+    let recovery = Duration::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
     let mut eventful = writes_in_flight(case);
     eventful.push(Time::ZERO..case.warmup);
     if start == StartSpec::Cold {

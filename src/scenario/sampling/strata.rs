@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
 
 use super::capacities::Capacities;
@@ -84,7 +84,7 @@ impl Allocation {
         schedule: &Schedule,
         operations: f64,
     ) -> Allocation {
-        let stores = Store::of_case(case, schedule);
+        let stores = Store::from_case(case, schedule);
 
         let item_counts = demands
             .group_of
@@ -266,7 +266,7 @@ impl ItemCost {
 }
 
 impl Store {
-    fn of_case(case: &Case, schedule: &Schedule) -> Vec<Store> {
+    fn from_case(case: &Case, schedule: &Schedule) -> Vec<Store> {
         let mut stores = Vec::new();
         for (position, namespace) in case.namespaces.iter().enumerate() {
             let mut locations: BTreeSet<LocationIx> = BTreeSet::new();
@@ -334,6 +334,6 @@ fn widest_stratum(capacities: &Capacities, namespace: NamespaceIx, item_count: u
 fn least_reads_per_second(case: &Case, capacities: &Capacities, namespace: NamespaceIx) -> f64 {
     let rules = case.namespaces[namespace].first_rules();
     let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);
-    let until_idle = sliding_ttl.map_or(f64::INFINITY, Span::as_secs_f64);
+    let until_idle = sliding_ttl.map_or(f64::INFINITY, Duration::as_secs_f64);
     READS_TO_STAY_CACHED / until_idle.min(capacities.seconds_to_use(namespace))
 }

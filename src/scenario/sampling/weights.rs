@@ -49,7 +49,7 @@ pub(super) fn typical_weights(demands: &Demands, sample: &Sample) -> Vec<Typical
                     let of_a_key = rates.thinnable_reads / f64::from(sampled.keys_per_item);
                     let thinning = (of_a_key / sampled.thinned_reads).floor().max(1.0);
 
-                    // The quiet stretch of a split key counts for nearly both.
+                    // The quiet window of a split key counts for nearly both.
                     let rare = sample.rare_writes;
                     let split = rare.map_or(0.0, |it| it.split_chance(rates.writes, width));
                     let boost = rare.map_or(1.0, |it| it.boost(rates.writes, width));

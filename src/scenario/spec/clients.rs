@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Probability, Rate, Span, Spanned, defaults};
+use edgelag_base::{Duration, Probability, Rate, Spanned, defaults};
 use edgelag_model::case::WRITE_KINDS;
 use edgelag_model::conflicts::Retries;
 use edgelag_model::workload::{
@@ -76,29 +76,29 @@ pub(crate) struct ClientSpec {
     /// Time between the get and the put of an update, such as the time in which a user edits a
     /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.
-    pub(crate) think: Option<Spanned<Dist<Span>>>,
+    pub(crate) think: Option<Spanned<Dist<Duration>>>,
     /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV.
     /// It starts when the coordinator accepts the write. After it, replicas answer "not found". By
     /// default values do not expire.
-    pub(crate) expires: Option<Spanned<Dist<Span>>>,
-    /// Uses the store as a cache: whenever a read finds no value, the client writes one that expires
-    /// after this time, such as `"60s"`. The read doesn't wait for the write. Needs `reads`; off by
-    /// default.
-    pub(crate) write_on_miss: Option<Spanned<Dist<Span>>>,
+    pub(crate) expires: Option<Spanned<Dist<Duration>>>,
+    /// Uses the store as a cache: whenever a read finds no value, the client writes one that
+    /// expires after this time, such as `"60s"`. The read doesn't wait for the write. Needs
+    /// `reads`; off by default.
+    pub(crate) write_on_miss: Option<Spanned<Dist<Duration>>>,
     /// One-way delay between a client and its location; 0 by default.
-    pub(crate) access: Option<Dist<Span>>,
+    pub(crate) access: Option<Dist<Duration>>,
     /// User sessions, for session guarantees, and how users move. By default operations are
     /// independent.
     pub(crate) sessions: Option<SessionsSpec>,
     /// For this time after the answer to a user's write, all reads of that user go to the primary
     /// or leader, past the caches, as in Rails. Needs `sessions` or `steps`.
     /// Off by default, and with `"0s"`.
-    pub(crate) primary_after_write: Option<Spanned<Span>>,
+    pub(crate) primary_after_write: Option<Spanned<Duration>>,
     /// Retries of operations that were rejected or timed out; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,
     /// Client timeout. The operation then fails or is retried, but its request continues. None by
     /// default.
-    pub(crate) timeout: Option<Spanned<Span>>,
+    pub(crate) timeout: Option<Spanned<Duration>>,
     /// Hedging: resend reads that are not answered yet. Off by default.
     pub(crate) hedge: Option<Spanned<Hedge>>,
 }
@@ -199,13 +199,13 @@ impl TotalRate {
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
     /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
-    pub(crate) start: Option<Span>,
+    pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
-    pub(crate) lasting: Span,
+    pub(crate) lasting: Duration,
     /// Time in which the traffic rises linearly at the start, and falls at the end; 0s by default.
     #[serde(default)]
-    pub(crate) ramp: Span,
+    pub(crate) ramp: Duration,
     /// Traffic between the ramps, as a multiple of the usual traffic; 1 to 1,000,000.
     pub(crate) factor: f64,
 }
@@ -217,13 +217,13 @@ pub(crate) struct FlashSpec {
     /// Number of the key that the crowd reads. Keys are numbered from 0, the most popular one.
     pub(crate) key: u32,
     /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
-    pub(crate) start: Option<Span>,
+    pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
-    pub(crate) lasting: Span,
+    pub(crate) lasting: Duration,
     /// Time in which the traffic rises linearly at the start, and falls at the end; 0s by default.
     #[serde(default)]
-    pub(crate) ramp: Span,
+    pub(crate) ramp: Duration,
     /// Peak read rate as a multiple of the clients' mean read rate; 1 or more. Set either `factor`
     /// or `extra`.
     pub(crate) factor: Option<f64>,
@@ -245,8 +245,8 @@ pub(crate) struct ClientKeysSpec {
     /// For keys that belong to users, such as preferences. Each key gets a home location, and this
     /// is the share of the operations at each location that use a key whose home is there. The
     /// other operations use any key. Each location is the home of keys in proportion to its
-    /// operations, and `popularity` applies among the keys of a location, also for other clients. By
-    /// default, all locations use the same keys.
+    /// operations, and `popularity` applies among the keys of a location, also for other clients.
+    /// By default, all locations use the same keys.
     pub(crate) at_home: Option<Probability>,
 }
 

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Probability, Rate, Span, Spanned, defaults};
+use edgelag_base::{Duration, Probability, Rate, Spanned, defaults};
 use edgelag_model::faults::{ClientsOfSite, Disk, FaultKind};
 
 use crate::spec::locations::LocationNames;
@@ -19,14 +19,14 @@ pub(crate) struct FaultSpec {
     pub(crate) what: Spanned<FaultKindSpec>,
     /// Start, from the beginning of a trial. With only `for`, the fault lies in the middle of the
     /// measured time, with a baseline before it and equally long to recover.
-    pub(crate) start: Option<Spanned<Span>>,
-    /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of `start`.
-    /// The times between them are exponential and drawn anew in each trial.
+    pub(crate) start: Option<Spanned<Duration>>,
+    /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of
+    /// `start`. The times between them are exponential and drawn anew in each trial.
     pub(crate) rate: Option<Spanned<Rate>>,
-    /// Duration of the fault; until the end of the trial by default. With `rate`, it is required and
-    /// can be a distribution.
+    /// Duration of the fault; until the end of the trial by default. With `rate`, it is required
+    /// and can be a distribution.
     #[serde(rename = "for")]
-    pub(crate) lasting: Option<Spanned<Dist<Span>>>,
+    pub(crate) lasting: Option<Spanned<Dist<Duration>>>,
     /// Each location fails independently instead of all together; only with `rate`. False by
     /// default.
     #[schemars(with = "bool")]
@@ -35,7 +35,7 @@ pub(crate) struct FaultSpec {
     /// Time until other locations detect the fault and switch to another location, if the policy
     /// allows that; 1s by default. Clients turn to a new leader no earlier. After a partition, the
     /// side of a replaced primary takes as long to learn of its successor.
-    pub(crate) detection_time: Option<Spanned<Span>>,
+    pub(crate) detection_time: Option<Spanned<Duration>>,
 }
 
 impl FaultSpec {
@@ -67,8 +67,8 @@ pub(crate) enum FaultKindSpec {
     Clock(ClockFaultSpec),
     /// Replicas are down. The caches and clients at their locations keep running.
     ReplicaDown(ReplicaDownSpec),
-    /// The replicas of the namespaces are up, but answer reads and writes with errors. Nobody avoids
-    /// them.
+    /// The replicas of the namespaces are up, but answer reads and writes with errors. Nobody
+    /// avoids them.
     StoreErrors(StoreErrorsSpec),
     /// The streams that bring changes to the namespaces (`source`) are paused. The changes follow
     /// when the fault ends.
@@ -156,7 +156,7 @@ pub(crate) struct SlowLinkSpec {
     #[serde(default)]
     pub(crate) one_way: bool,
     /// Delay added to each message.
-    pub(crate) added: Option<Span>,
+    pub(crate) added: Option<Duration>,
     /// Factor by which delays are multiplied, 1 to 1,000,000; `added` is added afterwards.
     pub(crate) factor: Option<f64>,
 }
@@ -193,8 +193,8 @@ pub(crate) struct SiteDownSpec {
     /// `"europe"`.
     #[schemars(extend("x-replaces" = ["any_of"]))]
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`, in
-    /// turn. The worst result counts.
+    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`,
+    /// in turn. The worst result counts.
     #[schemars(extend("x-replaces" = ["at"]))]
     pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// What happens to the data of replicas there.
@@ -216,7 +216,7 @@ pub(crate) struct SlowSiteSpec {
     /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// Delay added to all messages that leave these locations, including answers to clients.
-    pub(crate) added: Option<Span>,
+    pub(crate) added: Option<Duration>,
     /// Factor by which service times are multiplied, 1 to 1,000,000, for requests that servers
     /// start during the fault.
     pub(crate) factor: Option<f64>,
@@ -230,9 +230,9 @@ pub(crate) struct ClockFaultSpec {
     /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// Step forward: the clocks are immediately ahead by this time.
-    pub(crate) ahead: Option<Span>,
+    pub(crate) ahead: Option<Duration>,
     /// Step back: the clocks are immediately behind by this time.
-    pub(crate) behind: Option<Span>,
+    pub(crate) behind: Option<Duration>,
     /// Drift in parts per million, −1,000,000 to 1,000,000. With a negative drift, the clocks run
     /// slow.
     pub(crate) drift_ppm: Option<f64>,
@@ -254,8 +254,8 @@ pub(crate) struct ReplicaDownSpec {
     /// default.
     #[schemars(extend("x-replaces" = ["any_of"]))]
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`, in
-    /// turn. The worst result counts.
+    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`,
+    /// in turn. The worst result counts.
     #[schemars(extend("x-replaces" = ["at"]))]
     pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// The namespaces whose replicas are down; all by default.

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Bytes, Multiplier, NamespaceIx, Span, Spanned, Time, defaults};
+use edgelag_base::{Bytes, Duration, Multiplier, NamespaceIx, Spanned, Time, defaults};
 use edgelag_model::case::{Token, TrialLimits};
 
 use crate::spec::OptionalValue;
@@ -17,7 +17,8 @@ use crate::spec::network::NetworkSpec;
 use crate::spec::sites::SiteSpec;
 
 /// A century: the duration with which a case is resolved before its own is known.
-pub(crate) const UNLIMITED_DURATION: Span = Span::from_nanos(36_500 * 86_400 * 1_000_000_000);
+pub(crate) const UNLIMITED_DURATION: Duration =
+    Duration::from_nanos(36_500 * 86_400 * 1_000_000_000);
 
 /// An edgelag scenario: a simulated edge key-value store, its clients, and what can go wrong.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -29,8 +30,8 @@ pub(crate) struct ScenarioFile {
     /// Seed of all random draws; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
-    /// Scales the work that each case may take to decide its thresholds; 1 by default, which is about
-    /// 20 CPU seconds. Runs stop as soon as the result is clear.
+    /// Scales the work that each case may take to decide its thresholds; 1 by default, which is
+    /// about 20 CPU seconds. Runs stop as soon as the result is clear.
     #[schemars(extend("x-replaces" = ["trials"]))]
     pub(crate) effort: Option<Spanned<f64>>,
     /// A fixed number of independent trials, 1 to 100,000, instead of as many as the result needs.
@@ -43,10 +44,10 @@ pub(crate) struct ScenarioFile {
     pub(crate) start: StartSpec,
     /// Time at the start of each trial that is not measured. Trials start in the steady state, so
     /// only traces need one. By default, it is as long as their caches take to fill.
-    pub(crate) warmup: Option<Span>,
-    /// Simulated time per trial, such as `"10min"`. By default, it follows from the scenario's TTLs,
-    /// rates, faults and traces.
-    pub(crate) duration: Option<Spanned<Span>>,
+    pub(crate) warmup: Option<Duration>,
+    /// Simulated time per trial, such as `"10min"`. By default, it follows from the scenario's
+    /// TTLs, rates, faults and traces.
+    pub(crate) duration: Option<Spanned<Duration>>,
     /// About how many operations each trial simulates, as a weighted sample of its traffic; at
     /// least 1,000. By default, only large trials are sampled. `"off"` simulates all operations.
     pub(crate) sample: Option<Spanned<u64>>,
@@ -131,7 +132,8 @@ impl ScenarioFile {
         Some(NamespaceIx::from_position(position))
     }
 
-    /// The name of the namespace that clients without steps use: the one they name, or the only one.
+    /// The name of the namespace that clients without steps use: the one they name, or the only
+    /// one.
     pub(crate) fn namespace_of<'a>(
         &'a self,
         clients: &'a ClientSpec,

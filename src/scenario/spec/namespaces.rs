@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Probability, Span, Spanned};
+use edgelag_base::{Duration, Probability, Spanned};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{SystemLimits, Token};
 use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
@@ -59,10 +59,10 @@ pub(crate) struct NamespaceSpec {
     /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s
     /// if a request can stay unanswered (bounded queues, faults that lose messages or stop
     /// sites or replicas, or tokens with `tombstones`), otherwise none.
-    pub(crate) timeout: Option<Spanned<Span>>,
+    pub(crate) timeout: Option<Spanned<Duration>>,
     /// A shorter timeout for writes to the replicas, as in Cassandra; default `timeout`. The
     /// shorter of the two applies.
-    pub(crate) write_timeout: Option<Spanned<Span>>,
+    pub(crate) write_timeout: Option<Spanned<Duration>>,
     /// Session token of the store's client library: how far a user has read or written, so that
     /// later reads are not older. All clients with `sessions` or `steps` carry it. None by default.
     pub(crate) token: Option<Spanned<Token>>,
@@ -102,9 +102,9 @@ impl NamespaceSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReplicaService {
     /// Time to read a value; none by default.
-    read: Option<Dist<Span>>,
+    read: Option<Dist<Duration>>,
     /// Time to store a write; none by default.
-    write: Option<Dist<Span>>,
+    write: Option<Dist<Duration>>,
     /// Different times at one replica: the initial primary or leader, or the first replica if the
     /// policy has neither.
     #[serde(default)]
@@ -116,9 +116,9 @@ pub(crate) struct ReplicaService {
 #[serde(deny_unknown_fields)]
 struct PrimaryService {
     /// Time to read a value; by default as at the other replicas.
-    read: Option<Dist<Span>>,
+    read: Option<Dist<Duration>>,
     /// Time to store a write; by default as at the other replicas.
-    write: Option<Dist<Span>>,
+    write: Option<Dist<Duration>>,
 }
 
 impl ReplicaService {
@@ -135,7 +135,7 @@ impl ReplicaService {
 impl ServiceTable for ReplicaService {
     const KINDS: &[ServiceKind] = &[ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite];
 
-    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         match kind {
             ServiceKind::ReplicaRead => self.read.as_ref(),
             ServiceKind::ReplicaWrite => self.write.as_ref(),
@@ -154,11 +154,11 @@ pub(crate) struct SourceSpec {
     pub(crate) namespace: Spanned<String>,
     /// Delay from a commit in the source until the change is sent to this namespace; 0s by default.
     /// It has this distribution at any rate of writes.
-    pub(crate) lag: Option<Dist<Span>>,
+    pub(crate) lag: Option<Dist<Duration>>,
     /// Changes are collected for this time and then sent together; by default, each is sent at
     /// once.
     #[serde(default)]
-    pub(crate) batch: Span,
+    pub(crate) batch: Duration,
     /// Changes of a key can overtake one another. By default, each change waits for the earlier
     /// changes of its key.
     #[serde(default)]
@@ -184,7 +184,7 @@ pub(crate) struct CacheSpec {
     /// How long a location caches the result of a list in `edgelag serve`; by default for the
     /// `ttl` of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter.
     /// With `0s`, each list asks the replicas; that is the default if there is neither.
-    pub(crate) lists: Option<Span>,
+    pub(crate) lists: Option<Duration>,
 }
 
 impl CacheSpec {
@@ -203,7 +203,7 @@ impl CacheSpec {
 pub(crate) struct VisibilitySpec {
     /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
     /// Probes are sent if `delays`, `from` or `writes` is set, or if writes cannot be followed.
-    pub(crate) delays: Option<Spanned<Vec<Span>>>,
+    pub(crate) delays: Option<Spanned<Vec<Duration>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Share of the writes that are probed and followed. By default chosen so that the cost stays

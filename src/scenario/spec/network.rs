@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Span, Spanned};
+use edgelag_base::{Duration, Spanned};
 use edgelag_model::network::{GeoSpec, LegsSpec};
 
 use crate::spec::locations::LocationNames;
@@ -19,7 +19,7 @@ pub(crate) struct NetworkSpec {
     pub(crate) rtt: Option<Spanned<RttSpec>>,
     /// Random delay added to each message. By default log-normal with a median of 0.1 ms and sigma
     /// 0.9 if the round-trip time is geographic, otherwise none.
-    pub(crate) jitter: Option<Dist<Span>>,
+    pub(crate) jitter: Option<Dist<Duration>>,
     /// Delays between any two locations, by leg of an exchange.
     pub(crate) legs: Option<LegsSpec>,
     /// Delays between specific locations, by leg. If several entries match, the last one applies.
@@ -38,9 +38,9 @@ pub(crate) enum RttSpec {
     Matrix(String),
     /// One round-trip time for each pair of locations, in either order: `between.FRA.SIN =
     /// "160ms"`. Each message takes half of the round-trip time.
-    Between(IndexMap<String, IndexMap<String, Dist<Span>>>),
+    Between(IndexMap<String, IndexMap<String, Dist<Duration>>>),
     /// The same round-trip time between any two different locations, and 0 within one location.
-    Constant(Span),
+    Constant(Duration),
 }
 
 /// Delays by leg, for exchanges between specific locations.

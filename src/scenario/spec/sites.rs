@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Bandwidth, Span, Spanned};
+use edgelag_base::{Bandwidth, Duration, Spanned};
 use edgelag_model::cache::Capacity;
 use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable};
 
@@ -40,19 +40,19 @@ pub(crate) struct SiteSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteService {
     /// Time to answer a read from an edge or upper cache.
-    hit: Option<Dist<Span>>,
+    hit: Option<Dist<Duration>>,
     /// Time to store a fetched value in an edge or upper cache.
-    fill: Option<Dist<Span>>,
+    fill: Option<Dist<Duration>>,
     /// Time to read from a replica.
-    read: Option<Dist<Span>>,
+    read: Option<Dist<Duration>>,
     /// Time to store a write at a replica.
-    write: Option<Dist<Span>>,
+    write: Option<Dist<Duration>>,
 }
 
 impl ServiceTable for SiteService {
     const KINDS: &[ServiceKind] = &ServiceKind::ALL;
 
-    fn get(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+    fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         match kind {
             ServiceKind::Hit => self.hit.as_ref(),
             ServiceKind::Fill => self.fill.as_ref(),

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Span, Spanned};
+use edgelag_base::{Duration, Spanned};
 use edgelag_model::conflicts::Retries;
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
@@ -29,7 +29,7 @@ pub(crate) struct StepSpec {
     /// one location. Not for the first step.
     pub(crate) at: Option<Spanned<LocationNames>>,
     /// Wait after the end of the step before; 0 by default. Not for the first step.
-    pub(crate) after: Option<Spanned<Dist<Span>>>,
+    pub(crate) after: Option<Spanned<Dist<Duration>>>,
     /// Number of keys that are requested in parallel, 1 to 100; 1 by default. The first is the
     /// flow's key, the others are random. The step ends with the last answer.
     pub(crate) keys: Option<Spanned<u16>>,
@@ -46,7 +46,7 @@ pub(crate) struct StepSpec {
     pub(crate) requires: Option<Spanned<Requires>>,
     /// For how long the required version can still be read after a newer one has replaced it, such
     /// as the files of the last deployment; 0 by default.
-    pub(crate) keep: Option<Spanned<Span>>,
+    pub(crate) keep: Option<Spanned<Duration>>,
     /// Whether the read names the version that it requires, as `app.3f9c.js` or the id of a signing
     /// key does. A cache with an older version then fetches anew. If the store lacks the version,
     /// caches keep that "not found" like any other; see `negative`. False by default.

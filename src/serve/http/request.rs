@@ -26,7 +26,7 @@ pub(crate) fn header_text<B>(request: &Request<B>, name: HeaderName) -> Option<&
 pub(crate) struct Query(Vec<(String, String)>);
 
 impl Query {
-    pub(crate) fn of(uri: &Uri) -> Result<Query, Rejection> {
+    pub(crate) fn new(uri: &Uri) -> Result<Query, Rejection> {
         let query = uri.query().unwrap_or_default();
         // The parser of forms never fails: it keeps broken escapes and replaces invalid UTF-8.
         decode(query)?;
@@ -95,7 +95,7 @@ mod tests {
             .parse()
             .unwrap();
         assert_eq!(segments(&uri).unwrap(), ["a b/c?ü"]);
-        let query = Query::of(&uri).unwrap();
+        let query = Query::new(&uri).unwrap();
         assert_eq!(
             (query.get("prefix"), query.get("cursor")),
             (Some("x y&z"), None)
@@ -105,7 +105,7 @@ mod tests {
             assert!(segments(&broken.parse().unwrap()).is_err(), "{broken}");
         }
         for broken in ["/?a=%", "/?a=%2&b", "/?%+1", "/?a=%ff"] {
-            assert!(Query::of(&broken.parse().unwrap()).is_err(), "{broken}");
+            assert!(Query::new(&broken.parse().unwrap()).is_err(), "{broken}");
         }
         assert_eq!(segments(&"/a+b".parse().unwrap()).unwrap(), ["a+b"]);
     }

@@ -78,7 +78,7 @@ impl Server {
 
 /// The name of the session of a request, from a header or a parameter; empty for the main one.
 pub(crate) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection> {
-    let query = Query::of(request.uri())?;
+    let query = Query::new(request.uri())?;
     let name = header_text(request, SESSION)
         .or(query.get("session"))
         .unwrap_or_default();

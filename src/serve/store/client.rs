@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use serde::Serialize;
 use tokio::sync::oneshot;
 
-use edgelag_base::{Failure, Span};
+use edgelag_base::{Duration, Failure};
 
 use super::error::StoreError;
 use super::log::LogEntry;
@@ -24,7 +24,7 @@ pub(crate) struct Operation {
 
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
-    Get { cache_ttl: Option<Span> },
+    Get { cache_ttl: Option<Duration> },
     Put(NewValue),
     Delete,
 }
@@ -121,7 +121,7 @@ impl<T> Reply<T> {
 pub(super) enum StoreRequest {
     Operate(Place, Vec<Operation>, Reply<Vec<Completed>>),
     List(ListQuery, Reply<Page>),
-    Advance(Span, Reply<ClockState>),
+    Advance(Duration, Reply<ClockState>),
     SetPace(Pace, Reply<ClockState>),
     Log(u64, Reply<Vec<LogEntry>>),
     StaleRead(u64, Reply<StaleRead>),
@@ -154,7 +154,7 @@ impl StoreClient {
     }
 
     /// Moves time forward; zero only returns the time.
-    pub(crate) async fn advance(&self, span: Span) -> Result<ClockState, StoreError> {
+    pub(crate) async fn advance(&self, span: Duration) -> Result<ClockState, StoreError> {
         self.ask(|reply| StoreRequest::Advance(span, reply)).await
     }
 

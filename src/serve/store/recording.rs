@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use edgelag_base::{KeyId, NamespaceIx, PopulationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, PopulationIx, Time};
 use edgelag_cli::failure::CliError;
 use edgelag_model::case::Population;
 use edgelag_model::workload::{ArrivalProcess, OpKind};
@@ -259,7 +259,7 @@ fn escape(text: &str) -> String {
 }
 
 /// The cell for a duration; empty without one.
-fn seconds(span: Option<Span>) -> String {
+fn seconds(span: Option<Duration>) -> String {
     match span {
         Some(span) => span.as_secs_f64().to_string(),
         None => String::new(),

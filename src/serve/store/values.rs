@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use edgelag_base::{KeyId, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, Time, Version};
 use edgelag_model::case::Namespace;
 
 use super::error::StoreError;
@@ -14,7 +14,7 @@ use super::resources::{Quota, Reservation};
 use crate::scenario::Place;
 
 /// Messages are assumed to arrive within this time, or never.
-const IN_TRANSIT: Span = Span::from_nanos(60_000_000_000);
+const IN_TRANSIT: Duration = Duration::from_nanos(60_000_000_000);
 
 /// A value to put.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub(crate) struct NewValue {
     /// Returned unchanged by gets and lists.
     pub(crate) metadata: Option<String>,
     /// The simulated time after which it expires.
-    pub(crate) ttl: Option<Span>,
+    pub(crate) ttl: Option<Duration>,
     /// The client's own time of expiry, which lists return unchanged.
     pub(crate) expiration: Option<u64>,
 }
@@ -94,7 +94,7 @@ pub(super) struct Values {
     retired: Vec<KeyId>,
     bytes: usize,
     /// The longest time for which a value can be on its way or in caches, by their own rules.
-    cached: Span,
+    cached: Duration,
     last_release: Time,
 }
 
@@ -108,7 +108,7 @@ struct Key {
     checked: Time,
     last_use: Time,
     /// The longest time in caches that a read has asked for.
-    cache_ttl: Span,
+    cache_ttl: Duration,
 }
 
 impl Key {
@@ -144,7 +144,12 @@ impl Values {
     }
 
     /// The number of a key that is used now, after [`Values::check_room`].
-    pub(super) fn number(&mut self, name: KeyName, now: Time, cache_ttl: Option<Span>) -> KeyId {
+    pub(super) fn number(
+        &mut self,
+        name: KeyName,
+        now: Time,
+        cache_ttl: Option<Duration>,
+    ) -> KeyId {
         let number = self.find(&name).unwrap_or_else(|| self.unused_number());
         self.numbers.insert(name, number);
 
@@ -239,7 +244,7 @@ impl Values {
                 return true;
             }
 
-            key.cache_ttl = Span::ZERO;
+            key.cache_ttl = Duration::ZERO;
             unused.push(number);
             false
         });

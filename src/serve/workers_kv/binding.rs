@@ -31,7 +31,7 @@ pub(crate) async fn respond(
     let place = server.place(&request, port_location)?;
     let namespace = KvNamespace::new(server, place, server.store(&request)?);
 
-    let query = Query::of(request.uri())?;
+    let query = Query::new(request.uri())?;
     let path = segments(request.uri())?;
     let path: Vec<&str> = path.iter().map(String::as_str).collect();
     match (request.method().clone(), &path[..]) {

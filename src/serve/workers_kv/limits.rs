@@ -5,7 +5,7 @@
 
 use hyper::StatusCode;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_model::case::SystemLimits;
 
 use crate::http::rejection::Rejection;
@@ -17,9 +17,9 @@ pub(super) const VALUE_BYTES: usize = 25 << 20;
 /// Maximum size of metadata in bytes.
 pub(super) const METADATA_BYTES: usize = 1_024;
 /// Minimum time until a value expires, unless the scenario sets `limits.min_expiry`.
-const DEFAULT_MIN_EXPIRY: Span = Span::from_nanos(60_000_000_000);
+const DEFAULT_MIN_EXPIRY: Duration = Duration::from_nanos(60_000_000_000);
 /// Minimum `cacheTtl`, unless the scenario sets `limits.min_ttl`.
-const DEFAULT_MIN_TTL: Span = Span::from_nanos(30_000_000_000);
+const DEFAULT_MIN_TTL: Duration = Duration::from_nanos(30_000_000_000);
 /// Maximum number of keys in one page of a list.
 pub(super) const LIST_KEYS: usize = 1_000;
 /// Maximum number of keys that a Worker can read at once.
@@ -40,7 +40,7 @@ pub(super) enum Expiration {
 
 impl Expiration {
     /// The time to live has precedence.
-    pub(super) fn of(at: Option<u64>, ttl: Option<u64>) -> Option<Expiration> {
+    pub(super) fn new(at: Option<u64>, ttl: Option<u64>) -> Option<Expiration> {
         ttl.map(Expiration::After).or(at.map(Expiration::At))
     }
 }
@@ -49,12 +49,12 @@ impl Expiration {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     value_bytes: u64,
-    min_ttl: Span,
-    min_expiry: Span,
+    min_ttl: Duration,
+    min_expiry: Duration,
 }
 
 impl Limits {
-    pub(super) fn of(system: Option<&SystemLimits>) -> Limits {
+    pub(super) fn new(system: Option<&SystemLimits>) -> Limits {
         let mut limits = Limits {
             value_bytes: VALUE_BYTES as u64,
             min_ttl: DEFAULT_MIN_TTL,
@@ -72,7 +72,7 @@ impl Limits {
         limits
     }
 
-    pub(super) fn check_cache_ttl(self, ttl: Span) -> Result<(), Rejection> {
+    pub(super) fn check_cache_ttl(self, ttl: Duration) -> Result<(), Rejection> {
         if ttl < self.min_ttl {
             return Err(Rejection::bad_request(format!(
                 "Invalid cache_ttl of {}. Cache TTL must be at least {}.",

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 
 use super::limits::{self, Expiration, LIST_KEYS, Limits, VALUE_BYTES};
 use crate::clock::unix_seconds;
@@ -89,7 +89,7 @@ impl KvNamespace {
         KvNamespace {
             store,
             place,
-            limits: Limits::of(system),
+            limits: Limits::new(system),
             memory: server.memory,
         }
     }
@@ -287,7 +287,7 @@ impl ValueType {
 
 /// The expiration in the parameters of a put.
 pub(super) fn expiration_in(query: &Query) -> Result<Option<Expiration>, Rejection> {
-    Ok(Expiration::of(
+    Ok(Expiration::new(
         query.number("expiration")?,
         query.number("expiration_ttl")?,
     ))
@@ -317,6 +317,6 @@ fn whole_seconds(value: &Value) -> u64 {
     }
 }
 
-fn span_of_seconds(seconds: u64) -> Span {
-    Span::from_nanos(seconds.saturating_mul(1_000_000_000))
+fn span_of_seconds(seconds: u64) -> Duration {
+    Duration::from_nanos(seconds.saturating_mul(1_000_000_000))
 }

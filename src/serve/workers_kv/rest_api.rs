@@ -60,7 +60,7 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
         if method == Method::POST {
             return create_namespace(server, request.into_body()).await;
         }
-        return list_namespaces(server, &Query::of(request.uri())?);
+        return list_namespaces(server, &Query::new(request.uri())?);
     };
 
     let place = server.central_place(Some(name))?;
@@ -81,7 +81,7 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
             namespace.delete(key).await?;
             Ok(success(&Value::Null))
         }
-        (Method::GET, ["keys"]) => list(namespace, &Query::of(request.uri())?).await,
+        (Method::GET, ["keys"]) => list(namespace, &Query::new(request.uri())?).await,
         (Method::PUT, ["bulk"]) => put_several(namespace, request.into_body()).await,
         (Method::POST, ["bulk", "get"]) => get_several(namespace, request.into_body()).await,
         (Method::DELETE, ["bulk"]) | (Method::POST, ["bulk", "delete"]) => {
@@ -139,7 +139,7 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 
 /// The value of a put: the whole body, or the parts of a form with metadata.
 async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Upload, Rejection> {
-    let expiration = expiration_in(&Query::of(request.uri())?)?;
+    let expiration = expiration_in(&Query::new(request.uri())?)?;
     let content_type = header_text(&request, CONTENT_TYPE)
         .unwrap_or_default()
         .to_owned();
@@ -193,7 +193,7 @@ async fn put_several(namespace: &KvNamespace, body: Incoming) -> Result<Response
         let upload = Upload {
             bytes: bytes.into(),
             metadata: pair.metadata.map(|metadata| metadata.to_string()),
-            expiration: Expiration::of(pair.expiration, pair.expiration_ttl),
+            expiration: Expiration::new(pair.expiration, pair.expiration_ttl),
         };
         operations.push(namespace.checked_put(&pair.key, upload)?);
     }

@@ -5,7 +5,7 @@
 //! as long as they hold that value, too. So the cause of a stale read is always a place that holds
 //! the old value when it is read.
 
-use edgelag_base::{KeyId, LocationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, Time};
 use edgelag_model::cache::{Demand, KeptBy, Snapshot, Tier};
 
 use super::CacheHandler;
@@ -68,7 +68,7 @@ impl CacheHandler<'_, '_> {
             return true;
         }
 
-        let just_after = stored.relayed_at + Span::from_nanos(1);
+        let just_after = stored.relayed_at + Duration::from_nanos(1);
         let verdict = self
             .meter
             .verdict(self.group, key, stored.version, just_after, just_after);

@@ -17,7 +17,7 @@ mod write;
 
 use std::collections::VecDeque;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_model::cache::{Change, Demand, Input, Snapshot, VersionName};
 use edgelag_model::case::Case;
 
@@ -149,7 +149,7 @@ impl CacheHandler<'_, '_> {
     }
 
     /// Delivers a message after `delay`, or right away if it stays within one location.
-    fn deliver(&mut self, delay: Option<Span>, priority: Priority, event: CacheEvent) {
+    fn deliver(&mut self, delay: Option<Duration>, priority: Priority, event: CacheEvent) {
         match delay {
             Some(delay) => self.schedule(self.context.now() + delay, priority, event),
             None => self.handle(event),
@@ -167,7 +167,7 @@ struct Lookup {
     is_measured: bool,
     is_probe: bool,
     /// The edge TTL that the client has asked for.
-    ttl: Option<Span>,
+    ttl: Option<Duration>,
 }
 
 /// A cache's request to the next tier or the replicas.
@@ -196,7 +196,8 @@ struct Fetch {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum FetchCause {
     Miss(Waiter),
-    /// A read needs a version that other fetches and caches may lack, so this one asks the replicas.
+    /// A read needs a version that other fetches and caches may lack, so this one asks the
+    /// replicas.
     MinVersion(OpId),
     /// A hit renews its entry in the background.
     Refresh,

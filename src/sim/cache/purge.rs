@@ -1,7 +1,7 @@
 //! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
 
 use edgelag_base::dist::wait_for_batch;
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_model::cache::{EntryChange, Input, PurgeSpec, Tier};
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::network::Leg;
@@ -62,7 +62,7 @@ impl<'a> PurgeMessage<'a> {
 
     /// Makes it a part of the next batch of its sender, if purges are collected.
     fn in_next_batch(mut self, trial: &Trial, namespace_stream: RngStream) -> PurgeMessage<'a> {
-        if self.rules.batch == Span::ZERO {
+        if self.rules.batch == Duration::ZERO {
             return self;
         }
 
@@ -106,7 +106,7 @@ impl<'a> PurgeMessage<'a> {
     }
 
     /// The network delay without faults.
-    fn transit(&self, trial: &Trial) -> Span {
+    fn transit(&self, trial: &Trial) -> Duration {
         let rng_stream = self.rng_stream(trial, Purpose::PurgeTransit);
         let hop = trial.hop(Leg::Request, self.write.coordinator, self.to, rng_stream);
         hop.unwrap_or_default()
@@ -122,13 +122,13 @@ impl<'a> PurgeMessage<'a> {
     }
 
     /// The delay that faults add, unless the message is lost, with or without their help.
-    fn fault_delay(&self, context: &Context, namespace: &Namespace) -> Result<Span, Dropped> {
+    fn fault_delay(&self, context: &Context, namespace: &Namespace) -> Result<Duration, Dropped> {
         let trial = context.trial;
         if self.is_lost(trial) {
             return Err(Dropped);
         }
         let Some(faults) = &context.faults else {
-            return Ok(Span::ZERO);
+            return Ok(Duration::ZERO);
         };
 
         let rng_stream = self.rng_stream(trial, Purpose::Loss);

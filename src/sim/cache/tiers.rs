@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Freeing, KeyId, LocationIx, NamespaceIx, Span, Version};
+use edgelag_base::{Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, Version};
 use edgelag_model::cache::{Cache, Rules, Setup, Tier};
 use edgelag_model::case::{CacheGroup, Case, Namespace};
 use edgelag_model::conflicts::ConflictsSpec;
@@ -25,7 +25,7 @@ pub(crate) struct Tiers<'a> {
     /// For each location, its position among those that are simulated now.
     slots: Vec<Option<u16>>,
     /// The cache TTLs that writes have set for their versions.
-    written_ttls: FxHashMap<(KeyId, Version), Span>,
+    written_ttls: FxHashMap<(KeyId, Version), Duration>,
     /// Whether there is one tier, behind which reads are never stale.
     pub(super) only_cache_is_to_blame: bool,
     /// All caches that writes purge, even if their location is not simulated now.
@@ -112,10 +112,10 @@ impl<'a> Tiers<'a> {
             let setup = Setup {
                 ttl_stream: trial.cache_stream(id, Purpose::Ttl),
                 timer_stream: trial.cache_stream(id, Purpose::Poll),
-                freeing: if is_bounded(trial.case, id) {
-                    Freeing::Never
+                garbage_collection: if is_bounded(trial.case, id) {
+                    GarbageCollection::Never
                 } else {
-                    trial.freeing
+                    trial.garbage_collection
                 },
                 one_key_at_a_time: order == KeyOrder::OneAtATime,
             };
@@ -194,20 +194,20 @@ impl<'a> Tiers<'a> {
     }
 
     /// Records the cache TTL that a write sets for its version.
-    pub(crate) fn set_ttl(&mut self, key: KeyId, version: Version, ttl: Span) {
+    pub(crate) fn set_ttl(&mut self, key: KeyId, version: Version, ttl: Duration) {
         self.written_ttls.insert((key, version), ttl);
     }
 
-    /// The TTL that clients have set for a value: the `requested` one of a read, which only the edge
-    /// honors, or else that of its write. Local caches honor neither.
+    /// The TTL that clients have set for a value: the `requested` one of a read, which only the
+    /// edge honors, or else that of its write. Local caches honor neither.
     #[inline]
     pub(super) fn client_ttl(
         &self,
         tier: Tier,
         key: KeyId,
         version: Version,
-        requested: Option<Span>,
-    ) -> Option<Span> {
+        requested: Option<Duration>,
+    ) -> Option<Duration> {
         let written = || self.written_ttls.get(&(key, version)).copied();
         match tier {
             Tier::Local => None,
@@ -217,8 +217,8 @@ impl<'a> Tiers<'a> {
     }
 }
 
-/// Any location that a group of caches serves, by which a [`CacheId`] names them. `None` for an upper
-/// cache that serves nobody.
+/// Any location that a group of caches serves, by which a [`CacheId`] names them. `None` for an
+/// upper cache that serves nobody.
 pub(super) fn served_location(spec: &Namespace, caches: CacheGroup) -> Option<LocationIx> {
     match caches {
         CacheGroup::Local(location) | CacheGroup::Edge(location) => Some(location),

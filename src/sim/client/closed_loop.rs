@@ -2,7 +2,7 @@
 //! next operation.
 
 use edgelag_base::dist::standard_exponential;
-use edgelag_base::{LocationIx, PopulationIx, Rng, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, PopulationIx, Rng, RngStream, Time};
 use edgelag_model::case::Stream;
 use edgelag_model::workload::ArrivalProcess;
 
@@ -26,7 +26,7 @@ pub(crate) struct ClosedLoops {
 struct ClosedLoopClient {
     population: PopulationIx,
     location: LocationIx,
-    mean_think_time: Span,
+    mean_think_time: Duration,
     think_times: Rng,
     /// The parent of the random streams of its operations.
     rng_stream: RngStream,
@@ -85,7 +85,7 @@ impl ClosedLoops {
         let mean_nanos = client.mean_think_time.as_nanos() as f64;
         let nanos = mean_nanos * standard_exponential(&mut client.think_times);
 
-        let end = start + Span::from_nanos_f64(nanos);
+        let end = start + Duration::from_nanos_f64(nanos);
         if end < context.trial.case.duration {
             context.at(end, priority::READ_BEGINS, ClientEvent::ThinkTimeOver(id));
         }

@@ -3,7 +3,7 @@
 //!
 //! A write has effects that outlast any margin: the key exists or is deleted, its value expires, a
 //! replica has missed it, it has lost against the write before it. With its last two writes, a key
-//! enters the next stretch as it would after all.
+//! enters the next window as it would after all.
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_model::case::Sample;

@@ -1,6 +1,6 @@
 //! Failover of clients: if their location is down, another location can serve their operations.
 
-use edgelag_base::{Failure, LocationIx, Span, Time};
+use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 
@@ -91,9 +91,9 @@ impl Clients {
         &mut self,
         context: &mut Context,
         operation: &mut Operation,
-    ) -> Result<Span, Dropped> {
+    ) -> Result<Duration, Dropped> {
         let Some(faults) = &context.faults else {
-            return Ok(Span::ZERO);
+            return Ok(Duration::ZERO);
         };
         let served_at = operation.location;
         let slowness = faults.added_delay(served_at);
@@ -168,7 +168,7 @@ fn send_between(
     leg: Leg,
     ends: Endpoints,
     purpose: Purpose,
-) -> Result<Span, Dropped> {
+) -> Result<Duration, Dropped> {
     let stream = purpose.of(operation.rng_stream);
     let delay = context.client_message_delay(operation.namespace, leg, ends, stream);
     if delay.is_err() {

@@ -6,7 +6,7 @@
 
 use rand::RngExt;
 
-use edgelag_base::{FlowIx, Span, Version};
+use edgelag_base::{Duration, FlowIx, Version};
 use edgelag_model::cache::VersionName;
 use edgelag_model::case::{Break, Flow, FlowStep};
 use edgelag_model::workload::OpKind;
@@ -31,7 +31,7 @@ struct Findings {
     /// Whether any version was too old.
     is_too_old: bool,
     /// The longest time for which a required version had been replaced, if any was.
-    keep_needed: Option<Span>,
+    keep_needed: Option<Duration>,
 }
 
 /// The begin of flows and their steps.
@@ -364,7 +364,7 @@ impl ClientHandler<'_, '_> {
             running.entered_at
         };
         let after = step.after.as_ref();
-        let wait = after.map_or(Span::ZERO, |after| after.first_of(rng_stream));
+        let wait = after.map_or(Duration::ZERO, |after| after.first_of(rng_stream));
 
         let request = StepRequest::new(self.context.trial.case, step, rng_stream);
         let attempt = Attempt::first(self.context.now() + wait, location, rng_stream, request);

@@ -11,7 +11,7 @@ use std::ops::Range;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time};
 use edgelag_model::cache::{Action, Demand, Freshness};
 use edgelag_model::case::{Population, SampledNamespace, Stream};
 use edgelag_model::workload::OpKind;
@@ -34,7 +34,7 @@ pub(crate) struct HotReads {
     /// The positions of the sources that read an entry.
     by_entry: FxHashMap<Entry, Vec<u32>>,
     /// For each population, how long its reads may take to their location.
-    access_delays: Vec<Span>,
+    access_delays: Vec<Duration>,
 }
 
 /// A key in a cache of the first tier; without caches, at a location.
@@ -81,7 +81,7 @@ impl HotReads {
 
         for (position, clients) in trial.case.populations.iter().enumerate() {
             let delay = clients.access_delay.as_ref();
-            let longest = delay.map_or(Span::ZERO, |delay| delay.quantile(COVERED_DELAYS));
+            let longest = delay.map_or(Duration::ZERO, |delay| delay.quantile(COVERED_DELAYS));
             hot_reads.access_delays.push(longest);
 
             if trial.case.may_thin_reads_of(clients) {
@@ -109,7 +109,8 @@ impl HotReads {
                 continue;
             }
 
-            // All sources of a key are thinned alike, because equal weights give the least variance.
+            // All sources of a key are thinned alike, because equal weights give the least
+            // variance.
             let rate_of = |it: &StreamOfKey| clients.streams[it.position].per_second * it.share;
             let all_reads: f64 = streams.iter().map(rate_of).sum();
             for of_key in streams.iter().filter(|it| rate_of(it) > 0.0) {
@@ -295,7 +296,8 @@ impl ClientHandler<'_, '_> {
             && cache.tier == self.groups[cache.namespace].spec.first_tier()
         {
             let event = ClientEvent::EntryChanged(cache, key);
-            self.context.after(Span::ZERO, priority::OBSERVER, event);
+            self.context
+                .after(Duration::ZERO, priority::OBSERVER, event);
         }
     }
 
@@ -378,7 +380,7 @@ impl ClientHandler<'_, '_> {
             }
             _ if clients.miss_writers.is_some() => return now,
             // The other reads rely on a fetch, which could fail while they are on their way.
-            _ if access_delay > Span::ZERO => return now,
+            _ if access_delay > Duration::ZERO => return now,
             Action::Join(_) if may_retry => return now,
             _ => {}
         }

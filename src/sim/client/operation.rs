@@ -1,6 +1,6 @@
 //! Operations of clients, from their start to their location.
 
-use edgelag_base::{LocationIx, PopulationIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, PopulationIx, RngStream, Time};
 use edgelag_model::network::Leg;
 
 use super::ClientHandler;
@@ -42,7 +42,8 @@ impl ClientHandler<'_, '_> {
         self.begin_request(next, request_id);
     }
 
-    /// As [`ClientHandler::enter`], for a read that stands for `thinning` reads, or for as many flows.
+    /// As [`ClientHandler::enter`], for a read that stands for `thinning` reads, or for as many
+    /// flows.
     pub(super) fn enter_thinned(&mut self, mut next: NextArrival, thinning: u64) {
         if let Some(flow) = self.flow_of(&next) {
             self.begin_flow(flow, next, None, None, thinning);
@@ -240,7 +241,7 @@ impl Clients {
         operation: &Operation,
         purpose: Purpose,
         leg: Leg,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let population = &context.trial.case.populations[operation.client.population];
         let access = population.access_delay.as_ref();
         let delay = access.map(|access| access.first_of(purpose.of(self.access_stream(operation))));

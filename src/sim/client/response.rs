@@ -2,7 +2,7 @@
 
 use rand::RngExt;
 
-use edgelag_base::{Failure, KeyId, Span, Time};
+use edgelag_base::{Duration, Failure, KeyId, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Population;
 use edgelag_model::network::Leg;
@@ -71,13 +71,13 @@ impl ClientHandler<'_, '_> {
     /// redirected operation returns to its own location, and a full link can replace the answer
     /// with a failure.
     #[inline]
-    fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Span>, Dropped> {
+    fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Duration>, Dropped> {
         let operation = &mut response.operation;
         let served_at = operation.location;
         let delay_by_faults = if self.context.faults.is_some() {
             self.clients.return_redirected(self.context, operation)?
         } else {
-            Span::ZERO
+            Duration::ZERO
         };
 
         let mut delay = self.clients.access_delay(
@@ -97,7 +97,7 @@ impl ClientHandler<'_, '_> {
             );
         }
 
-        if delay_by_faults > Span::ZERO {
+        if delay_by_faults > Duration::ZERO {
             delay = Some(delay.unwrap_or_default() + delay_by_faults);
         }
         Ok(delay)
@@ -175,7 +175,7 @@ impl ClientHandler<'_, '_> {
         let think = population.think.as_ref();
         let think_time = match think {
             Some(think) => think.first_of(Purpose::Think.of(get.rng_stream)),
-            None => Span::ZERO,
+            None => Duration::ZERO,
         };
         let put = Operation {
             phase: Phase::Writing,
@@ -309,7 +309,7 @@ impl ClientHandler<'_, '_> {
 
     /// What is left of the value that a key would have had when the traffic began, in the steady
     /// state. Without it, all hot keys would be written together, and expire together ever after.
-    fn initial_expiry(&self, writers: &Population, key: KeyId) -> Option<Span> {
+    fn initial_expiry(&self, writers: &Population, key: KeyId) -> Option<Duration> {
         let now = self.context.now();
         if now >= Time::ZERO {
             return None;
@@ -319,7 +319,7 @@ impl ClientHandler<'_, '_> {
         let stream = Purpose::Expiry.of(group.stream).substream(key.0.into());
         let ttl = writers.expires.as_ref()?.first_of(stream);
         let left: f64 = Purpose::InitialExpiry.of(stream).rng().random();
-        let expires = group.spec.begins + Span::from_nanos_f64(left * ttl.as_nanos() as f64);
+        let expires = group.spec.begins + Duration::from_nanos_f64(left * ttl.as_nanos() as f64);
         (now < expires).then(|| expires.since(now))
     }
 
@@ -432,7 +432,13 @@ impl Clients {
     }
 
     /// The put of an update belongs to the same attempt as its get, and inherits its timers.
-    fn continue_with_put(&mut self, id: RequestId, put: &Operation, rpc: Rpc, think_time: Span) {
+    fn continue_with_put(
+        &mut self,
+        id: RequestId,
+        put: &Operation,
+        rpc: Rpc,
+        think_time: Duration,
+    ) {
         let record = &mut self.requests[id];
         record.continue_with(rpc);
 

@@ -3,7 +3,7 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Failure, LocationIx, PopulationIx, Probability, RngStream, Span};
+use edgelag_base::{Duration, Failure, LocationIx, PopulationIx, Probability, RngStream};
 use edgelag_model::case::{Case, Population};
 use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::workload::OpKind;
@@ -109,10 +109,10 @@ fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Re
 }
 
 /// The wait before a retry that follows `earlier_retries` others.
-pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Span {
+pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Duration {
     let uniform: f64 = Purpose::Backoff.of(rng_stream).rng().random();
     let jitter = 1.0 + rule.jitter.share() * (2.0 * uniform - 1.0);
-    Span::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
+    Duration::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
 }
 
 /// One retry in the unit of the budgets.

@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Failure, LocationIx, PopulationIx, Span};
+use edgelag_base::{Duration, Failure, LocationIx, PopulationIx};
 use edgelag_model::case::{Case, Population};
 use edgelag_model::hedge_delay::{HedgeAfter, LatencyQuantiles};
 use edgelag_model::network::Leg;
@@ -208,7 +208,7 @@ impl Clients {
         context: &Context,
         operation: &Operation,
         leg: Leg,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let Some(record) = self.requests.of(operation) else {
             return Ok(None);
         };

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::math::pow;
-use edgelag_base::{Span, array};
+use edgelag_base::{Duration, array};
 use edgelag_stats::{Portion, Resolution};
 
 use super::even::Divisible;
@@ -86,13 +86,13 @@ impl AgeBins {
 
     /// The index of the bin that contains an age.
     #[inline]
-    pub(crate) fn bin(age: Span) -> usize {
+    pub(crate) fn bin(age: Duration) -> usize {
         AGE_BOUNDS.bin_of(age.as_nanos())
     }
 
     /// Counts an observation of this age.
     #[inline]
-    pub(crate) fn count(&mut self, age: Span, hit: bool, weight: u64) {
+    pub(crate) fn count(&mut self, age: Duration, hit: bool, weight: u64) {
         self.bins[AgeBins::bin(age)].count_times(hit, weight);
     }
 
@@ -160,7 +160,7 @@ static STEP_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
 
 impl LogHistogram {
     /// Counts a duration several times.
-    pub fn record_times(&mut self, span: Span, times: u64) {
+    pub fn record_times(&mut self, span: Duration, times: u64) {
         let last_step = STEP_BOUNDS.bounds.len() - 1;
         let step = STEP_BOUNDS.bin_of(span.as_nanos()).min(last_step);
 
@@ -187,11 +187,11 @@ impl LogHistogram {
 
     /// The longest duration of a step. Returns zero for the first step, although it contains all
     /// durations below 512 ns.
-    pub fn upper_bound(step: usize) -> Span {
+    pub fn upper_bound(step: usize) -> Duration {
         if step == 0 {
-            Span::ZERO
+            Duration::ZERO
         } else {
-            Span::from_nanos(STEP_BOUNDS.bounds[step])
+            Duration::from_nanos(STEP_BOUNDS.bounds[step])
         }
     }
 
@@ -271,7 +271,7 @@ mod tests {
         let mut histogram = LogHistogram::default();
         let mut fine = Histogram::new(Resolution::Fine);
         for value in values {
-            histogram.record_times(Span::from_nanos(value), 1);
+            histogram.record_times(Duration::from_nanos(value), 1);
             fine.record(value);
         }
 
@@ -281,9 +281,9 @@ mod tests {
             assert_eq!(histogram.count_up_to(step), expected, "{step}");
         }
 
-        assert_eq!(LogHistogram::upper_bound(0), Span::ZERO);
-        assert_eq!(LogHistogram::upper_bound(1), Span::from_nanos(1_023));
-        assert_eq!(LogHistogram::upper_bound(6), Span::from_nanos(10_239));
+        assert_eq!(LogHistogram::upper_bound(0), Duration::ZERO);
+        assert_eq!(LogHistogram::upper_bound(1), Duration::from_nanos(1_023));
+        assert_eq!(LogHistogram::upper_bound(6), Duration::from_nanos(10_239));
     }
 
     /// By hand: bins 1 and 2 contain the ages from 1 ms to 10^(1/4) ms.
@@ -291,7 +291,7 @@ mod tests {
     fn a_pair_of_bins_has_the_counts_of_both() {
         let mut bins = AgeBins::default();
         for micros in [500, 1_100, 1_400, 2_000] {
-            bins.count(Span::from_nanos(micros * 1_000), micros > 1_200, 1);
+            bins.count(Duration::from_nanos(micros * 1_000), micros > 1_200, 1);
         }
 
         let (ages, pairs): (Vec<f64>, Vec<Fraction>) = bins.pairs().unzip();

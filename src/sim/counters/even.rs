@@ -1,5 +1,5 @@
-//! Evens out successive slices of a timeline. A sampled trial measures only a stretch of each period,
-//! so the counts that stand for the whole period land in the slices of that stretch.
+//! Evens out successive slices of a timeline. A sampled trial measures only a window of each
+//! period, so the counts that stand for the whole period land in the slices of that window.
 
 use edgelag_stats::Portion;
 
@@ -11,8 +11,8 @@ pub(super) trait Divisible: Merge + Clone {
     fn portion(&self, portion: Portion) -> Self;
 }
 
-/// Gives each of the slices an equal portion of their sum. What cannot be divided goes to the slices
-/// from the position `first` on, modulo their number.
+/// Gives each of the slices an equal portion of their sum. What cannot be divided goes to the
+/// slices from the position `first` on, modulo their number.
 pub(super) fn even_out<T: Divisible>(slices: &mut [T], first: u64) {
     let Some((sum, others)) = slices.split_first() else {
         return;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Span, Time, nanos};
+use edgelag_base::{Duration, Time, nanos};
 use edgelag_model::case::SLICES;
 use edgelag_stats::Portion;
 
@@ -16,10 +16,10 @@ use super::{CompletedRead, merge_fields, weighted};
 pub struct FineTimeline {
     /// Length of a slice of the timeline.
     #[serde(with = "nanos")]
-    slice_width: Span,
+    slice_width: Duration,
     /// Length of a fine slice, rounded up. So the last one of each slice may be shorter.
     #[serde(with = "nanos")]
-    fine_width: Span,
+    fine_width: Duration,
     fine_slices: Vec<FineSlice>,
 }
 
@@ -35,12 +35,12 @@ impl FineTimeline {
     /// Fine slices per slice of the timeline.
     pub const PER_SLICE: usize = 10;
 
-    pub(super) fn new(slice_width: Span) -> FineTimeline {
+    pub(super) fn new(slice_width: Duration) -> FineTimeline {
         let fine_nanos = slice_width.as_nanos().div_ceil(Self::PER_SLICE as u64);
 
         FineTimeline {
             slice_width,
-            fine_width: Span::from_nanos(fine_nanos.max(1)),
+            fine_width: Duration::from_nanos(fine_nanos.max(1)),
             fine_slices: vec![FineSlice::default(); SLICES * Self::PER_SLICE],
         }
     }
@@ -70,7 +70,7 @@ impl FineTimeline {
 
         let slice_start = slice * self.slice_width.as_nanos();
         let nanos_in_slice = position_in_slice * self.fine_width.as_nanos();
-        Time::ZERO + Span::from_nanos(slice_start + nanos_in_slice)
+        Time::ZERO + Duration::from_nanos(slice_start + nanos_in_slice)
     }
 
     /// Evens out the fine slices within these slices of the timeline.
@@ -115,7 +115,7 @@ merge_fields!(FineSlice {
 
 impl FineSlice {
     #[inline]
-    pub(super) fn count_answer(&mut self, latency: Span, weight: u64) {
+    pub(super) fn count_answer(&mut self, latency: Duration, weight: u64) {
         self.answered += weight;
         self.latency += weighted(latency.as_nanos(), weight);
     }

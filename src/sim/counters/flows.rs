@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::{Break, ByStage, Case, Flow, PhaseTimes, Stage};
 use edgelag_stats::{Histogram, Resolution};
 
@@ -91,7 +91,7 @@ impl FlowTally {
     pub(crate) fn count_intact(
         &mut self,
         location: LocationIx,
-        time: Span,
+        time: Duration,
         retries: usize,
         weight: u64,
     ) {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Failure, LocationIx, Span, Time, array};
+use edgelag_base::{Duration, Failure, LocationIx, Time, array};
 use edgelag_model::case::SLICES;
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
@@ -329,8 +329,8 @@ impl OpTally {
     }
 
     #[inline]
-    pub(super) fn count_answer(&mut self, latency: Span, weight: u64) {
-        if latency == Span::ZERO {
+    pub(super) fn count_answer(&mut self, latency: Duration, weight: u64) {
+        if latency == Duration::ZERO {
             self.immediate += weight;
         } else {
             self.latency.record_times(latency.as_nanos(), weight);

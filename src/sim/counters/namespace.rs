@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Failure, LocationIx, Span, Time};
+use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::case::PhaseTimes;
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
@@ -42,7 +42,7 @@ pub struct NamespaceTally {
     /// Writes committed after the warm-up.
     pub commits: u64,
     /// If clocks order writes: how many of `commits` they have discarded.
-    pub outranked: Fraction,
+    pub superseded: Fraction,
     /// How many of `commits` were lost with a disk before any other replica had them.
     pub lost_writes: u64,
     /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
@@ -86,7 +86,7 @@ merge_fields!(NamespaceTally {
     probe_weights,
     timeline,
     commits,
-    outranked,
+    superseded,
     lost_writes,
     siblings,
     updates_kept,
@@ -199,7 +199,7 @@ impl NamespaceTally {
         }
 
         // Immediate answers reach the histograms over all locations only in `finish`.
-        let nonzero_latency = read.latency.filter(|&latency| latency != Span::ZERO);
+        let nonzero_latency = read.latency.filter(|&latency| latency != Duration::ZERO);
 
         let slice = self.timeline.index(read.invoked);
         if let Some(latency) = nonzero_latency {
@@ -301,7 +301,7 @@ impl NamespaceTally {
         }
 
         // Immediate answers reach the totals only in `finish`.
-        if latency != Span::ZERO {
+        if latency != Duration::ZERO {
             self.all
                 .op_mut(operation.kind)
                 .count_answer(latency, operation.weight);
@@ -384,12 +384,12 @@ impl NamespaceTally {
 
     /// Notes a lost write that nothing has replaced, with its `age` at the end of the trial. All
     /// `readers` would return an older value for ever.
-    pub(crate) fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Span) {
+    pub(crate) fn note_lasting_loss(&mut self, readers: &[LocationIx], age: Duration) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;
-            times.note_outliving(age, Span::MAX);
+            times.note_outliving(age, Duration::MAX);
         }
-        self.all.stale_times.note_outliving(age, Span::MAX);
+        self.all.stale_times.note_outliving(age, Duration::MAX);
     }
 
     /// Ends the trial or a part of it: computes the totals over all locations.

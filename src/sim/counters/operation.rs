@@ -1,6 +1,6 @@
 //! What the simulation reports about an operation when it ends.
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::workload::OpKind;
 
 use super::{TierOutcome, weighted};
@@ -39,7 +39,7 @@ pub(crate) struct CompletedRead {
     /// Why it was stale; `None` if it was fresh.
     pub(crate) cause: Option<Cause>,
     /// Its latency; `None` for the get of an update, which is still in progress.
-    pub(crate) latency: Option<Span>,
+    pub(crate) latency: Option<Duration>,
     /// Whether it began after the warm-up.
     pub(crate) measured: bool,
     /// How many operations it stands for.
@@ -50,7 +50,7 @@ impl CompletedRead {
     /// What the read adds to sums of latencies, in nanoseconds.
     #[inline]
     pub(super) fn latency_nanos(&self) -> u128 {
-        weighted(self.latency.map_or(0, Span::as_nanos), self.weight)
+        weighted(self.latency.map_or(0, Duration::as_nanos), self.weight)
     }
 
     /// How it counts for the first tier of caches; `None` without caches.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Failure, LocationIx, Span, Time, nanos};
+use edgelag_base::{Duration, Failure, LocationIx, Time, nanos};
 use edgelag_model::case::{ByStage, PhaseTimes};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
@@ -172,14 +172,15 @@ impl IncidentTally {
 pub struct PhaseTally {
     /// How long the phase lasted after the warm-up.
     #[serde(with = "nanos")]
-    pub length: Span,
+    pub length: Duration,
     /// Reads forwarded to the replicas in this phase.
     pub origin_requests: u64,
     /// Stale reads by cause, in the order of [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
     /// In the order of [`OpKind::ALL`].
     latencies: [Histogram; OpKind::ALL.len()],
-    /// By location, up to the last one with any operation, and then in the order of [`OpKind::ALL`].
+    /// By location, up to the last one with any operation, and then in the order of
+    /// [`OpKind::ALL`].
     outcomes: Vec<[PhaseOutcomes; OpKind::ALL.len()]>,
 }
 
@@ -195,7 +196,7 @@ merge_fields!(
 );
 
 impl PhaseTally {
-    fn new(length: Span) -> PhaseTally {
+    fn new(length: Duration) -> PhaseTally {
         PhaseTally {
             length,
             origin_requests: 0,

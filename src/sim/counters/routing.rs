@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 
 use super::{Fraction, merge_fields, weighted};
 
@@ -25,7 +25,7 @@ merge_fields!(RoutingTally {
 
 impl RoutingTally {
     /// Counts the wait of a read, in addition to its place in [`RoutingTally::at_primary`].
-    pub(crate) fn count_wait(&mut self, wait: Span, weight: u64) {
+    pub(crate) fn count_wait(&mut self, wait: Duration, weight: u64) {
         self.waiting += weight;
         self.waited_nanos += weighted(wait.as_nanos(), weight);
     }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{KeyId, LocationIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, Time, Version};
 
 use super::Merge;
 
@@ -34,7 +34,7 @@ pub struct SpreadWrite {
 
 impl SpreadWrite {
     /// For each observed location, the time from the commit until it serves the write.
-    fn delays(&self) -> impl Iterator<Item = Span> {
+    fn delays(&self) -> impl Iterator<Item = Duration> {
         self.since.iter().map(|served| served.since(self.committed))
     }
 

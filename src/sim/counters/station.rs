@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Span, Time, nanos};
+use edgelag_base::{Duration, Time, nanos};
 use edgelag_model::case::{ByStage, PhaseTimes, SLICES, Stage, slice_width};
 use edgelag_stats::{Histogram, Portion, Resolution};
 
@@ -28,7 +28,7 @@ pub struct StationTally {
     pub busy: u128,
     /// The sum of the squares of the service times, in square microseconds. It determines how much
     /// the busy time varies by chance. In a sample, each has the square of the weight that its
-    /// request has within a stretch, and the plain weight of that stretch.
+    /// request has within a window, and the plain weight of that window.
     pub busy_squares: u128,
     /// The busy time by phase, for the groups of
     /// [`IncidentTally::groups`](super::IncidentTally::groups); empty without incidents.
@@ -46,7 +46,7 @@ pub struct StationTally {
     /// Slices over time, including the warm-up.
     slices: Vec<StationSlice>,
     #[serde(with = "nanos")]
-    slice_width: Span,
+    slice_width: Duration,
     warmup: Time,
     duration: Time,
     #[serde(skip)]
@@ -108,7 +108,7 @@ impl Divisible for StationSlice {
 pub struct StationPhase {
     /// How long the phase lasted after the warm-up.
     #[serde(with = "nanos")]
-    pub length: Span,
+    pub length: Duration,
     /// See [`StationTally::busy`].
     pub busy: u128,
 }
@@ -302,7 +302,7 @@ impl StationTally {
 /// give them different numbers of changes.
 fn idle_seconds(changes: &[Time], measured: &Range<Time>) -> Vec<StationPhase> {
     let unmeasured = StationPhase {
-        length: Span::ZERO,
+        length: Duration::ZERO,
         busy: 0,
     };
     let mut all = vec![unmeasured; FOLLOWED_CHANGES * FOLLOWED_SECONDS];
@@ -312,7 +312,7 @@ fn idle_seconds(changes: &[Time], measured: &Range<Time>) -> Vec<StationPhase> {
         for second in seconds {
             let end = start.saturating_add(NANOS_PER_SECOND);
             if measured.start.as_nanos() <= start && end <= measured.end.as_nanos() {
-                second.length = Span::from_nanos(NANOS_PER_SECOND);
+                second.length = Duration::from_nanos(NANOS_PER_SECOND);
             }
             start = end;
         }
@@ -337,7 +337,7 @@ fn add_to_seconds(
         };
 
         let overlap_end = end.min((index + 1) * NANOS_PER_SECOND);
-        if second.length > Span::ZERO {
+        if second.length > Duration::ZERO {
             second.busy += busy_in((overlap_end - start).into());
         }
         start = overlap_end;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Span, Time, nanos};
+use edgelag_base::{Duration, Time, nanos};
 use edgelag_model::case::{SLICES, slice_width};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Portion, Resolution};
@@ -23,7 +23,10 @@ pub struct TimedSlice<'a, T> {
     pub counts: &'a T,
 }
 
-pub(super) fn with_times<T>(slices: &[T], width: Span) -> impl Iterator<Item = TimedSlice<'_, T>> {
+pub(super) fn with_times<T>(
+    slices: &[T],
+    width: Duration,
+) -> impl Iterator<Item = TimedSlice<'_, T>> {
     let seconds = width.as_secs_f64();
 
     slices
@@ -40,7 +43,7 @@ pub(super) fn with_times<T>(slices: &[T], width: Span) -> impl Iterator<Item = T
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Timeline {
     #[serde(with = "nanos")]
-    width: Span,
+    width: Duration,
     /// The reciprocal of `width`.
     slices_per_nanosecond: f64,
     slices: Vec<NamespaceSlice>,
@@ -74,13 +77,13 @@ impl Timeline {
     }
 
     /// Length of a slice.
-    pub fn width(&self) -> Span {
+    pub fn width(&self) -> Duration {
         self.width
     }
 
     /// The end of the last slice.
     pub(super) fn end(&self) -> Time {
-        Time::ZERO + Span::from_nanos(self.width.as_nanos() * SLICES as u64)
+        Time::ZERO + Duration::from_nanos(self.width.as_nanos() * SLICES as u64)
     }
 
     /// The slices in order of time.

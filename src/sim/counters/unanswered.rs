@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{LocationIx, Span, Time, nanos};
+use edgelag_base::{Duration, LocationIx, Time, nanos};
 use edgelag_model::case::PhaseTimes;
 
 use super::Merge;
@@ -27,14 +27,14 @@ const MAX_CHANGES: usize = 64;
 
 /// The time from the start or the end of an incident to the next checkpoint. It doubles for each
 /// further one.
-const FIRST_DELAY: Span = Span::from_nanos(1_000_000);
+const FIRST_DELAY: Duration = Duration::from_nanos(1_000_000);
 
 /// A time without an answer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct UnansweredTime {
     /// How long it was seen to last.
     #[serde(with = "nanos")]
-    pub length: Span,
+    pub length: Duration,
     /// Whether it lasted until the end of the trial, so that `length` is only a lower bound.
     pub is_open: bool,
 }
@@ -52,7 +52,7 @@ pub struct ThinTraffic<'a> {
     /// The instants at which the measured time is interrupted.
     pub(crate) cuts: &'a [Time],
     /// The length of the measured time.
-    pub(crate) measured: Span,
+    pub(crate) measured: Duration,
     /// The mean weight of an operation within that time.
     pub(crate) weight: f64,
 }
@@ -173,7 +173,7 @@ impl UnansweredTally {
         let pause = thin.measured.as_secs_f64() / operations as f64;
         let mut longest = longest_time(&windows, self.cutoff)?;
         if longest.length.as_secs_f64() < ThinTraffic::blind_seconds(pause, thin.weight) {
-            longest.length = Span::ZERO;
+            longest.length = Duration::ZERO;
         }
         Some(longest)
     }
@@ -183,11 +183,11 @@ impl UnansweredTally {
 fn checkpoints(times: &PhaseTimes) -> Vec<Time> {
     let measured = times.measured();
     let measured_nanos = measured.end.since(measured.start).as_nanos();
-    let spacing = Span::from_nanos(measured_nanos / EVEN_CHECKPOINTS);
+    let spacing = Duration::from_nanos(measured_nanos / EVEN_CHECKPOINTS);
 
     let mut checkpoints = vec![measured.end];
     for step in 1..EVEN_CHECKPOINTS {
-        checkpoints.push(measured.start + Span::from_nanos(step * spacing.as_nanos()));
+        checkpoints.push(measured.start + Duration::from_nanos(step * spacing.as_nanos()));
     }
 
     let measured_changes = times
@@ -393,7 +393,7 @@ mod tests {
     use super::*;
 
     fn second(seconds: u64) -> Time {
-        Time::ZERO + Span::from_nanos(seconds * 1_000_000_000)
+        Time::ZERO + Duration::from_nanos(seconds * 1_000_000_000)
     }
 
     /// The longest time in seconds, and whether it is open, in a trial of 100 s with an incident

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_stats::{CensoredSample, Histogram};
 
 use super::{Merge, merge_fields};
@@ -28,8 +28,8 @@ merge_fields!(Thresholds {
 impl Thresholds {
     /// Counts a random read `weight` times. `delays` must be the same in each call.
     #[inline]
-    pub(crate) fn record(&mut self, threshold: Span, delays: &[Span], weight: u64) {
-        if threshold == Span::ZERO {
+    pub(crate) fn record(&mut self, threshold: Duration, delays: &[Duration], weight: u64) {
+        if threshold == Duration::ZERO {
             self.at_once += weight;
             return;
         }
@@ -95,7 +95,7 @@ impl StaleTimes {
 
     /// Notes an old value that has this `age` at the end of the trial, whether its write is
     /// followed or not.
-    pub(super) fn note_outliving(&mut self, age: Span, projected: Span) {
+    pub(super) fn note_outliving(&mut self, age: Duration, projected: Duration) {
         self.oldest_at_end = self.oldest_at_end.max(age.as_nanos());
         self.projected = self.projected.max(projected.as_nanos());
     }
@@ -137,8 +137,8 @@ impl WeightSums {
         self.squares = self.squares.saturating_add(weight * weight);
     }
 
-    /// The typical weight in all trials, at least 1. A weighted count divided by it is the number of
-    /// equal observations that say as much (L. Kish, Survey Sampling, 1965), and so no more than
+    /// The typical weight in all trials, at least 1. A weighted count divided by it is the number
+    /// of equal observations that say as much (L. Kish, Survey Sampling, 1965), and so no more than
     /// were made.
     pub fn typical(trials: impl Iterator<Item = WeightSums>) -> f64 {
         let mut sum = 0.0;

@@ -5,7 +5,7 @@
 //! memory sequentially, whereas a binary heap would access memory at random. A push and a pop
 //! together take 30 ns with a few dozen events and 78 ns with ten million (benches/README.md).
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 
 use super::key::{EventKey, EventRank, Priority};
 use super::radix_heap::RadixHeap;
@@ -54,7 +54,7 @@ impl<E> Pending<E> {
 
     /// Schedules `event` at `delay` after [`Pending::now`].
     #[inline(always)]
-    pub fn schedule_after(&mut self, delay: Span, priority: Priority, event: E) {
+    pub fn schedule_after(&mut self, delay: Duration, priority: Priority, event: E) {
         self.schedule_at(self.now + delay, priority, event);
     }
 
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn a_lower_priority_number_at_the_current_instant_comes_first() {
         let mut pending = Pending::default();
-        let at = Time::ZERO + Span::from_nanos(5);
+        let at = Time::ZERO + Duration::from_nanos(5);
         for event in 0..1000 {
             pending.schedule_at(at, Priority(3), event);
         }
@@ -163,7 +163,7 @@ mod tests {
         // More events than the window holds, so the anchor moves back beyond the last emptied
         // bucket.
         for event in 1000..2000 {
-            pending.schedule_after(Span::ZERO, Priority(1), event);
+            pending.schedule_after(Duration::ZERO, Priority(1), event);
         }
         assert_eq!(pending.peek(), Some((at, Priority(1))));
 
@@ -177,7 +177,7 @@ mod tests {
         let mut pending = Pending::default();
         for round in 0..3 {
             for event in 0..500 {
-                let at = Time::ZERO + Span::from_nanos(event % 7 * 1_000_000);
+                let at = Time::ZERO + Duration::from_nanos(event % 7 * 1_000_000);
                 pending.schedule_at(at, Priority(0), event + round);
             }
             assert_eq!(pending.len, 500);
@@ -247,7 +247,7 @@ mod tests {
         fn advance(&mut self, rng: &mut Rng) {
             let now = self.pending.now();
             let max_step = self.next_reachable().unwrap_or(now).since(now);
-            let step = Span::from_nanos(rng.random_range(0..=max_step.as_nanos()));
+            let step = Duration::from_nanos(rng.random_range(0..=max_step.as_nanos()));
             self.pending.advance(now + step);
         }
 
@@ -262,7 +262,7 @@ mod tests {
                 97..99 => rng.random_range(0..1 << 45),
                 _ => return Time::NEVER,
             };
-            self.pending.now() + Span::from_nanos(delay)
+            self.pending.now() + Duration::from_nanos(delay)
         }
 
         /// Up to 200 random operations, which tend to bring the number of events to `max_pending`
@@ -296,7 +296,7 @@ mod tests {
     /// Inserts and removes events at random, then removes the rest. Compares both sets at each
     /// step.
     fn check_random_operations(seed: u32, max_pending: usize, rounds: usize) {
-        let mut rng = RngStream::of_trial(11, seed).rng();
+        let mut rng = RngStream::for_trial(11, seed).rng();
         let mut checked = CheckedPending::default();
         let priorities = if seed.is_multiple_of(2) { 1 } else { 8 };
 

@@ -2,7 +2,7 @@
 //! doubles each time. So a connection that survives a link failure stays silent until its first
 //! retry after the end of the failure.
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::faults::{LinkEnds, Occurrence};
 use edgelag_model::retransmission::resumes_after;
@@ -11,7 +11,7 @@ use super::{Faults, failed_links};
 use crate::message::Endpoints;
 
 /// How long a connection between replicas resends a message over a lossy link.
-pub(crate) const STREAM_PATIENCE: Span = Span::from_nanos(3_600_000_000_000);
+pub(crate) const STREAM_PATIENCE: Duration = Duration::from_nanos(3_600_000_000_000);
 
 /// Connections over a link that works again after a failure.
 #[derive(Clone, Copy, Debug)]
@@ -22,7 +22,7 @@ pub(crate) struct SilentConnections<'a> {
 }
 
 /// How long a request or an answer is resent: until its requester gives up.
-pub(crate) fn patience(namespace: &Namespace) -> Span {
+pub(crate) fn patience(namespace: &Namespace) -> Duration {
     namespace.timeout.unwrap_or(STREAM_PATIENCE)
 }
 
@@ -96,7 +96,12 @@ impl<'a> Faults<'a> {
 
     /// The time until connections from one location to another resume, during or after a link
     /// failure.
-    pub(crate) fn remaining_silence(&self, from: LocationIx, to: LocationIx, now: Time) -> Span {
+    pub(crate) fn remaining_silence(
+        &self,
+        from: LocationIx,
+        to: LocationIx,
+        now: Time,
+    ) -> Duration {
         let mut resumes = now;
         for silent in &self.silent {
             if silent.ends.affects(from, to) {

@@ -2,7 +2,7 @@
 //! Connections resend lost messages. If one is lost for good, neither its sender nor its receiver
 //! is notified.
 
-use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, RngStream, Time};
 use edgelag_model::faults::{FaultEffect, LinkImpairment};
 use edgelag_model::retransmission::retransmission_timeout;
 
@@ -20,22 +20,22 @@ pub(crate) struct Transmission {
     pub(crate) to: LocationIx,
     pub(crate) at: Time,
     /// The network delay without faults.
-    pub(crate) delay: Span,
+    pub(crate) delay: Duration,
     /// The random stream that decides whether the message is lost.
     pub(crate) rng_stream: RngStream,
     /// For how long its connection resends the message if links lose it.
-    pub(crate) patience: Span,
+    pub(crate) patience: Duration,
 }
 
 impl Faults<'_> {
     /// The delay that faults add to a message.
-    pub(crate) fn extra_delay(&self, sent: Transmission) -> Result<Span, Dropped> {
+    pub(crate) fn extra_delay(&self, sent: Transmission) -> Result<Duration, Dropped> {
         if self.is_down(sent.from) {
             return Err(Dropped);
         }
 
         let resent_after = self.retransmission_delay(&sent)?;
-        if resent_after > Span::ZERO
+        if resent_after > Duration::ZERO
             && let Some(outage) = self.goes_down(sent.from, sent.at)
             && outage <= sent.at + resent_after
         {
@@ -44,7 +44,7 @@ impl Faults<'_> {
 
         // A slow site delays only messages to other locations.
         let site_delay = if sent.from == sent.to {
-            Span::ZERO
+            Duration::ZERO
         } else {
             self.added_delay(sent.from)
         };
@@ -67,18 +67,19 @@ impl Faults<'_> {
     }
 
     /// The delay that link faults add to a message. Ignores faults of the sending site.
-    pub(crate) fn link_delay(&self, sent: Transmission) -> Result<Span, Dropped> {
+    pub(crate) fn link_delay(&self, sent: Transmission) -> Result<Duration, Dropped> {
         Ok(self.retransmission_delay(&sent)? + self.slow_link_delay(&sent))
     }
 
-    fn slow_link_delay(&self, sent: &Transmission) -> Span {
-        let mut delay = Span::ZERO;
+    fn slow_link_delay(&self, sent: &Transmission) -> Duration {
+        let mut delay = Duration::ZERO;
         for active in &self.active {
             if let FaultEffect::Link { ends, impairment } = &active.fault.effect
                 && let LinkImpairment::Slow { added, factor } = *impairment
                 && ends.affects(sent.from, sent.to)
             {
-                let stretch = Span::from_nanos_f64(sent.delay.as_nanos() as f64 * (factor - 1.0));
+                let stretch =
+                    Duration::from_nanos_f64(sent.delay.as_nanos() as f64 * (factor - 1.0));
                 delay += added + stretch;
             }
         }
@@ -86,8 +87,8 @@ impl Faults<'_> {
     }
 
     /// The time until the connection sends a copy of the message that no link loses.
-    pub(crate) fn retransmission_delay(&self, sent: &Transmission) -> Result<Span, Dropped> {
-        let mut waited = Span::ZERO;
+    pub(crate) fn retransmission_delay(&self, sent: &Transmission) -> Result<Duration, Dropped> {
+        let mut waited = Duration::ZERO;
         let mut losses = 0;
         while self
             .active
@@ -105,7 +106,13 @@ impl Faults<'_> {
 
     /// Whether an active fault loses a message that was lost `losses` times before and is sent
     /// again after `waited`. The fault may have ended by then.
-    fn loses(&self, active: &ActiveFault, sent: &Transmission, losses: u32, waited: Span) -> bool {
+    fn loses(
+        &self,
+        active: &ActiveFault,
+        sent: &Transmission,
+        losses: u32,
+        waited: Duration,
+    ) -> bool {
         let FaultEffect::Link { ends, impairment } = &active.fault.effect else {
             return false;
         };

@@ -5,7 +5,7 @@ pub(crate) mod failover;
 pub(crate) mod links;
 mod store_errors;
 
-use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::conflicts::ClockFault;
 use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Occurrence};
@@ -106,14 +106,14 @@ impl LocationHealth {
 #[derive(Clone, Copy, Debug)]
 struct Slowness {
     /// Delay added to every message that leaves the location.
-    added: Span,
+    added: Duration,
     /// Factor on the service times of its servers.
     factor: f64,
 }
 
 impl Slowness {
     const NONE: Slowness = Slowness {
-        added: Span::ZERO,
+        added: Duration::ZERO,
         factor: 1.0,
     };
 }
@@ -315,8 +315,8 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// Whether a location is at the first end of links that are down: a `partition` names it, or the
-    /// `from` of a `link-down`.
+    /// Whether a location is at the first end of links that are down: a `partition` names it, or
+    /// the `from` of a `link-down`.
     pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {
         self.active
             .iter()
@@ -353,15 +353,15 @@ impl<'a> Faults<'a> {
     }
 
     /// Delay added to every message that leaves a location.
-    pub(crate) fn added_delay(&self, location: LocationIx) -> Span {
+    pub(crate) fn added_delay(&self, location: LocationIx) -> Duration {
         self.sites[location].slowness.added
     }
 
     /// The service time at a location, if it is `normal` without faults.
-    pub(crate) fn slowed_service(&self, location: LocationIx, normal: Span) -> Span {
+    pub(crate) fn slowed_service(&self, location: LocationIx, normal: Duration) -> Duration {
         match self.sites[location].slowness.factor {
             1.0 => normal,
-            factor => Span::from_nanos_f64(normal.as_nanos() as f64 * factor),
+            factor => Duration::from_nanos_f64(normal.as_nanos() as f64 * factor),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Whether the reads of a step have found the versions that their flow requires.
 
-use edgelag_base::{KeyId, NamespaceIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time, Version};
 use edgelag_model::case::{Case, FlowStep};
 
 use super::changes::Changes;
@@ -152,7 +152,7 @@ impl FlowChecker<'_> {
         read: &Response,
         wanted: Wanted,
         step: &FlowStep,
-    ) -> Span {
+    ) -> Duration {
         let mut looked = read.snapshot.read_at;
         if step.requirement.is_some_and(|it| it.by_version) {
             looked = looked.max(read.operation.invoked);

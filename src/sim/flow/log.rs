@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{FlowIx, Span};
+use edgelag_base::{Duration, FlowIx};
 use edgelag_model::case::Break;
 
 use super::changes::Changes;
@@ -40,7 +40,7 @@ struct Culprit {
     cause: Break,
     /// The position of its item in the flow.
     nth: usize,
-    keep_needed: Option<Span>,
+    keep_needed: Option<Duration>,
     was_removed: bool,
     /// The change that only one of two linked keys has shown.
     change: Option<(Link, ChangeNumber)>,

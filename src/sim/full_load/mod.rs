@@ -9,7 +9,7 @@ mod queue;
 
 use std::cmp::Reverse;
 
-use edgelag_base::{Freeing, RngStream};
+use edgelag_base::{GarbageCollection, RngStream};
 use edgelag_model::case::{Case, Load, QueueModel, QueueRules, Resource, UnknownQueue};
 use edgelag_model::station::{StationOwner, StationSpec};
 
@@ -114,7 +114,7 @@ fn run_pass(trial: &mut Trial, on_progress: &OnProgress) -> Result<Pass, TrialEr
     world.run(on_progress)?;
     if world.has_given_up() {
         drop(world);
-        trial.freeing = Freeing::Never;
+        trial.garbage_collection = GarbageCollection::Never;
         return run_pass(trial, &|_| on_progress(0.0));
     }
 

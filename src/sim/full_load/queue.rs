@@ -3,7 +3,7 @@
 use rand::RngExt;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Bandwidth, Rng, Span, StationIx};
+use edgelag_base::{Bandwidth, Duration, Rng, StationIx};
 use edgelag_model::case::{Case, Load};
 use edgelag_model::faults::{FaultEffect, Schedule};
 use edgelag_model::station::ServiceKind;
@@ -27,7 +27,7 @@ struct Class<'a> {
     /// In seconds.
     mean: f64,
     /// `None` if all take the `mean`.
-    times: Option<&'a Dist<Span>>,
+    times: Option<&'a Dist<Duration>>,
 }
 
 impl<'a> Queue<'a> {
@@ -85,7 +85,7 @@ impl<'a> Queue<'a> {
         }
     }
 
-    fn add_class(&mut self, rate: f64, mean: f64, times: Option<&'a Dist<Span>>) {
+    fn add_class(&mut self, rate: f64, mean: f64, times: Option<&'a Dist<Duration>>) {
         if rate > 0.0 {
             self.classes.push(Class {
                 cumulative_rate: self.rate() + rate,
@@ -106,7 +106,9 @@ impl<'a> Queue<'a> {
         let mut earlier = 0.0;
         for class in &self.classes {
             let work = (class.cumulative_rate - earlier) * class.mean;
-            let biased_mean = class.times.map(|it| it.length_biased_mean(Span::MAX) / 1e9);
+            let biased_mean = class
+                .times
+                .map(|it| it.length_biased_mean(Duration::MAX) / 1e9);
             busy += work;
             squares += work * biased_mean.unwrap_or(class.mean);
             earlier = class.cumulative_rate;

@@ -11,7 +11,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::dist::Stragglers;
-use edgelag_base::{LocationIx, PopulationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, PopulationIx, Time};
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Coupling, Message};
 use edgelag_model::workload::OpKind;
@@ -22,7 +22,7 @@ use crate::group::channels::Channel;
 use crate::trial::{MemberMessage, Trial};
 
 /// For this long, rates count as constant. The wait grows only slowly with the rate.
-const RATES_VALID_FOR: Span = Span::from_nanos(1_000_000_000);
+const RATES_VALID_FOR: Duration = Duration::from_nanos(1_000_000_000);
 
 /// What a namespace keeps about absent messages; nothing without a sample.
 #[derive(Default)]
@@ -67,7 +67,7 @@ pub(crate) struct OrderedMessage {
     pub(crate) coordinator: LocationIx,
     pub(crate) trip: MemberMessage,
     /// What it takes besides the delay of the network without faults.
-    pub(crate) wait: Span,
+    pub(crate) wait: Duration,
 }
 
 impl ReplicaGroup<'_> {

@@ -1,7 +1,7 @@
 //! Confirmations of the leadership that reads share. Members of a consensus group request one
 //! confirmation at a time, as in etcd: reads that arrive meanwhile wait, and share the next one.
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::replication::{Coupling, ExchangeKind};
 
 use crate::group::ReplicaGroup;
@@ -9,7 +9,7 @@ use crate::hold::{ExchangeId, Hold, Holds};
 
 /// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
 /// repeats its request after this time (`readIndexRetryTime`).
-const RETRY: Span = Span::from_nanos(500_000_000);
+const RETRY: Duration = Duration::from_nanos(500_000_000);
 
 /// The member through which a read reaches the consensus group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

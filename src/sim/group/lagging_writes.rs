@@ -6,7 +6,7 @@ use std::collections::BinaryHeap;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 use edgelag_model::replication::CatchUp;
 
 use crate::group::ReplicaGroup;
@@ -30,7 +30,7 @@ struct LaggingWrite {
 
 impl ReplicaGroup<'_> {
     /// Records that a write which is sent `now` may leave its sender only after `wait`.
-    pub(crate) fn note_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Span) {
+    pub(crate) fn note_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Duration) {
         self.lagging.waiting.push(Reverse(LaggingWrite {
             due: now + wait,
             sent: now,

@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::dist::{Lag, LagCycles};
-use edgelag_base::{LocationIx, ReplicaIx, Span};
+use edgelag_base::{Duration, LocationIx, ReplicaIx};
 use edgelag_model::replication::LagStep;
 
 use crate::context::Context;
@@ -34,7 +34,7 @@ impl ReplicaGroup<'_> {
         context: &Context,
         source: LocationIx,
         follower: ReplicaIx,
-    ) -> Span {
+    ) -> Duration {
         let lagging = LaggingStep {
             step: LagStep::Receive,
             follower,
@@ -44,7 +44,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// The time until a follower applies a write that it receives now.
-    pub(crate) fn replay_lag(&mut self, context: &Context, follower: ReplicaIx) -> Span {
+    pub(crate) fn replay_lag(&mut self, context: &Context, follower: ReplicaIx) -> Duration {
         let lagging = LaggingStep {
             step: LagStep::Replay,
             follower,
@@ -54,12 +54,12 @@ impl ReplicaGroup<'_> {
     }
 
     #[inline]
-    fn current_lag(&mut self, context: &Context, lagging: LaggingStep) -> Span {
+    fn current_lag(&mut self, context: &Context, lagging: LaggingStep) -> Duration {
         let Some(lags) = self.spec.policy.lags() else {
-            return Span::ZERO;
+            return Duration::ZERO;
         };
         let Some(position) = lags.position(lagging.step, lagging.follower) else {
-            return Span::ZERO;
+            return Duration::ZERO;
         };
         let distribution = &lags.distributions()[position];
         if let Some(constant) = distribution.as_constant() {

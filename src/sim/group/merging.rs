@@ -105,7 +105,7 @@ mod tests {
 
     /// A random scenario with three or four replicas that merge, and clients at the same locations.
     fn scenario(index: u64) -> Scenario {
-        let mut rng = RngStream::of_trial(20_263, 0)
+        let mut rng = RngStream::for_trial(20_263, 0)
             .named("merging")
             .substream(index)
             .rng();

@@ -1,7 +1,7 @@
 //! The routes of requests, given what the locations know about the replicas at the moment.
 
 use edgelag_base::{Time, Version};
-use edgelag_model::replication::{Asker, Exchange, ExchangeKind, Placement, Route};
+use edgelag_model::replication::{Exchange, ExchangeKind, Placement, Requester, Route};
 
 use crate::group::ReplicaGroup;
 use crate::requests::Request;
@@ -12,10 +12,10 @@ impl ReplicaGroup<'_> {
     /// asks, so events, the direct execution and probes agree.
     #[inline]
     pub(crate) fn route(&self, kind: ExchangeKind, request: Request) -> Route<'_> {
-        let asker = Asker::new(request.from, Purpose::Policy.of(request.rng_stream));
+        let requester = Requester::new(request.from, Purpose::Policy.of(request.rng_stream));
         self.spec
             .policy
-            .route(kind, request.key, asker, self.placement_of_clients())
+            .route(kind, request.key, requester, self.placement_of_clients())
     }
 
     /// Where the request of an exchange goes if its sender sends it again now.

@@ -1,6 +1,6 @@
 //! Whether a message between the members of a replica group arrives, and how long it takes.
 
-use edgelag_base::{LocationIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Delivery, Participant};
 
@@ -27,16 +27,16 @@ pub(crate) struct OutgoingMessage {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transit {
     /// From sending to arrival.
-    pub(crate) delay: Span,
+    pub(crate) delay: Duration,
     /// The part of `delay` in which the sender still has the message, and can lose it.
-    pub(crate) held: Span,
+    pub(crate) held: Duration,
 }
 
 impl Transit {
-    const fn at_once(delay: Span) -> Transit {
+    const fn at_once(delay: Duration) -> Transit {
         Transit {
             delay,
-            held: Span::ZERO,
+            held: Duration::ZERO,
         }
     }
 
@@ -106,7 +106,7 @@ impl ReplicaGroup<'_> {
         context: &Context,
         faults: &Faults,
         outgoing: OutgoingMessage,
-        delay: Span,
+        delay: Duration,
     ) -> Result<Transit, Dropped> {
         let ends = self.endpoints_of(outgoing.trip, outgoing.coordinator);
         let loss_stream = outgoing.trip.loss_stream(outgoing.rng_stream);
@@ -121,7 +121,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// The delay of a message between two replicas without jitter and faults.
-    fn base_delay(&self, context: &Context, from: ReplicaIx, to: ReplicaIx) -> Span {
+    fn base_delay(&self, context: &Context, from: ReplicaIx, to: ReplicaIx) -> Duration {
         let at = &self.placement.at;
         let network = &context.trial.network;
         network
@@ -135,7 +135,7 @@ impl ReplicaGroup<'_> {
         context: &Context,
         one: ReplicaIx,
         other: ReplicaIx,
-    ) -> Span {
+    ) -> Duration {
         self.base_delay(context, one, other) + self.base_delay(context, other, one)
     }
 
@@ -159,7 +159,7 @@ impl ReplicaGroup<'_> {
             delay,
             rng_stream: self.stream.named("missed"),
             // A request for missed writes is repeated when the connection resumes.
-            patience: Span::ZERO,
+            patience: Duration::ZERO,
         };
         self.stream_delay(faults, sent)
     }
@@ -172,7 +172,7 @@ impl ReplicaGroup<'_> {
         let silence = if self.keeps_connections() {
             faults.remaining_silence(sent.from, sent.to, sent.at)
         } else {
-            Span::ZERO
+            Duration::ZERO
         };
         if is_cut && silence > sent.patience {
             return Err(Dropped);

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rng, RngStream, Span};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Rng, RngStream};
 use edgelag_model::case::{Case, Namespace, Population};
 use edgelag_model::network::{Leg, LinkDelay};
 use edgelag_model::replication::{ExchangeKind, IsolatedWrite, PossibleRoute, Route};
@@ -121,7 +121,7 @@ impl<'a> Pairs<'a> {
     /// Draws the pair with this number. Returns the time after the commit of its write from which
     /// its read is fresh.
     #[inline]
-    fn draw_threshold(&mut self, number: u64) -> Span {
+    fn draw_threshold(&mut self, number: u64) -> Duration {
         let pair_stream = self.rng_stream.substream(number);
         self.draw_write(Purpose::Policy.of(pair_stream));
         self.draw_read(Purpose::Threshold.of(pair_stream))
@@ -142,7 +142,7 @@ impl<'a> Pairs<'a> {
 
     /// Draws a read of the current write, and returns its threshold.
     #[inline]
-    fn draw_read(&mut self, rng_stream: RngStream) -> Span {
+    fn draw_read(&mut self, rng_stream: RngStream) -> Duration {
         self.last_reader += 1;
         if self.last_reader >= self.readers.len() {
             self.last_reader = 0;
@@ -150,7 +150,7 @@ impl<'a> Pairs<'a> {
 
         let ReadRoute { coordinator, hop } = self.readers[self.last_reader].choose(&mut self.rng);
         let route = coordinator.route.for_request(ANY_KEY, rng_stream);
-        let hop_delay = hop.map_or(Span::ZERO, |hop| hop.delay(&mut self.rng));
+        let hop_delay = hop.map_or(Duration::ZERO, |hop| hop.delay(&mut self.rng));
         let at_coordinator = self.write.committed + hop_delay;
 
         self.calculator

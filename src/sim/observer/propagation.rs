@@ -1,10 +1,10 @@
 //! Records the results of followed writes: when each location serves them, and from when on reads
 //! are fresh.
 
-use edgelag_base::{LocationIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
-use edgelag_model::replication::{Asker, ExchangeKind, ReadPath, ReplicaRoundTrip};
+use edgelag_model::replication::{ExchangeKind, ReadPath, ReplicaRoundTrip, Requester};
 
 use super::followed_writes::FollowedWrite;
 use super::selection::Observed;
@@ -72,13 +72,13 @@ impl Trial<'_> {
             let stream = Purpose::Threshold
                 .of(followed.write.stream)
                 .substream(self.streams.location(location));
-            let asker = Asker::new(location, Purpose::Policy.of(stream));
-            let route = policy.route(ExchangeKind::Read, followed.write.key, asker, placement);
+            let requester = Requester::new(location, Purpose::Policy.of(stream));
+            let route = policy.route(ExchangeKind::Read, followed.write.key, requester, placement);
 
             let coordinator = route.coordinator();
             let request_stream = Purpose::CoordinatorUp.of(stream);
             let hop = self.hop(Leg::Request, location, coordinator, request_stream);
-            let at_coordinator = followed.committed + hop.unwrap_or(Span::ZERO);
+            let at_coordinator = followed.committed + hop.unwrap_or(Duration::ZERO);
 
             let threshold =
                 calculator.threshold(&route, at_coordinator, &followed.applied, |replica| {

@@ -1,7 +1,7 @@
 //! Round trips of isolated writes and reads. They are drawn in blocks, which is faster than one
 //! after the other.
 
-use edgelag_base::{Rng, RngStream, Span};
+use edgelag_base::{Duration, Rng, RngStream};
 use edgelag_model::network::{Leg, LinkDelay};
 use edgelag_model::replication::ReplicaRoundTrip;
 
@@ -76,8 +76,8 @@ impl<'a> DrawnRoundTrips<'a> {
             self.used = 0;
         }
 
-        let out = Span::from_nanos_f64(self.out[self.used]);
-        let back = Span::from_nanos_f64(self.back[self.used]);
+        let out = Duration::from_nanos_f64(self.out[self.used]);
+        let back = Duration::from_nanos_f64(self.back[self.used]);
         self.used += 1;
 
         ReplicaRoundTrip {

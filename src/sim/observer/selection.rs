@@ -40,7 +40,7 @@ impl Observed {
         }
     }
 
-    /// Whether a later stretch of a sample has begun by this time. What its traffic does says
+    /// Whether a later window of a sample has begun by this time. What its traffic does says
     /// nothing, because the operations of the pause are missing.
     pub(super) fn is_interrupted_by(self, trial: &Trial, at: Time) -> bool {
         trial.traffic_until(at) > self.until

@@ -1,13 +1,13 @@
 //! Whether a location could return an older version than a write, according to the present content
 //! of its caches and the replicas.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, ReplicaIx, Time, Version};
 use edgelag_model::cache::{Action, Demand, Tier};
 use edgelag_model::case::CacheGroup;
 use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::network::{Leg, LinkDelay};
 use edgelag_model::replication::{
-    Asker, Candidates, Exchange, ExchangeKind, Message, Participant, Route,
+    Candidates, Exchange, ExchangeKind, Message, Participant, Requester, Route,
 };
 
 use super::View;
@@ -303,8 +303,8 @@ impl<'w> Inspection<'w> {
         let placement = self.namespace.placement_of_clients();
 
         // The result is the same with any stream.
-        let asker = Asker::new(sender, self.namespace.stream);
-        let route = policy.route(ExchangeKind::Read, self.key, asker, placement);
+        let requester = Requester::new(sender, self.namespace.stream);
+        let route = policy.route(ExchangeKind::Read, self.key, requester, placement);
 
         let mut worst = WorstAnswer::Fresh;
         route.for_each_alternative(|route| worst = worst.max(self.answer_on(route, sender)));
@@ -396,8 +396,8 @@ impl<'w> Inspection<'w> {
             .iter()
             .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Fresh)
             .map(|&replica| self.slowest_round_trip(replica, coordinator))
-            .fold(Span::MAX, Span::min);
-        let count_in_time = |replicas: &[ReplicaIx], sent_after: Span| {
+            .fold(Duration::MAX, Duration::min);
+        let count_in_time = |replicas: &[ReplicaIx], sent_after: Duration| {
             replicas
                 .iter()
                 .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Old)
@@ -410,17 +410,17 @@ impl<'w> Inspection<'w> {
         let hedged = match self.namespace.spec.policy.hedge() {
             None => 0,
             Some(HedgeAfter::Time(delay)) => count_in_time(&candidates.possible, delay),
-            Some(HedgeAfter::Quantile(_)) => count_in_time(&candidates.possible, Span::ZERO),
+            Some(HedgeAfter::Quantile(_)) => count_in_time(&candidates.possible, Duration::ZERO),
         };
         let open_requests =
             usize::from(candidates.asked) - candidates.certain.len() + hedged.min(1);
 
-        count_in_time(&candidates.certain, Span::ZERO)
-            + count_in_time(&candidates.possible, Span::ZERO).min(open_requests)
+        count_in_time(&candidates.certain, Duration::ZERO)
+            + count_in_time(&candidates.possible, Duration::ZERO).min(open_requests)
     }
 
     /// A limited link or a fault on the way can hold up a response for any length of time.
-    fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Span {
+    fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Duration {
         let context = self.view.context;
         let at = self.namespace.placement.at[replica];
 
@@ -429,7 +429,7 @@ impl<'w> Inspection<'w> {
             .active_faults()
             .is_some_and(|faults| faults.may_delay(coordinator, at));
         if shares_link || is_impaired {
-            return Span::MAX;
+            return Duration::MAX;
         }
 
         let station = self.namespace.spec.read_station(at);
@@ -442,8 +442,8 @@ impl<'w> Inspection<'w> {
         &self,
         replica: ReplicaIx,
         coordinator: LocationIx,
-        delay: impl Fn(&LinkDelay<'w>) -> Span,
-    ) -> Span {
+        delay: impl Fn(&LinkDelay<'w>) -> Duration,
+    ) -> Duration {
         let network = self.view.context.trial.network;
         let at = self.namespace.placement.at[replica];
         delay(&network.link_delay(Leg::ReadRequest, coordinator, at))
@@ -451,7 +451,7 @@ impl<'w> Inspection<'w> {
     }
 
     /// When the wanted write has been in the log for this time; `None` if it is not in the log.
-    fn reaches_age(&self, age: Span) -> Option<Time> {
+    fn reaches_age(&self, age: Duration) -> Option<Time> {
         let log = self.namespace.replicas.log()?;
         Some(log.time_of(self.key, self.wanted)? + age)
     }

@@ -3,7 +3,7 @@
 
 use std::slice;
 
-use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::{ReadPath, ReplicaRoundTrip, Route};
 
@@ -20,9 +20,9 @@ pub(super) struct ThresholdCalculator {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Response {
     /// When it reaches the coordinator.
-    arrives: Span,
+    arrives: Duration,
     /// When the request reaches the replica.
-    asked: Span,
+    asked: Duration,
     /// The number of requests that were sent before its own.
     position: u16,
     replica: ReplicaIx,
@@ -49,7 +49,7 @@ impl ThresholdCalculator {
         at_coordinator: Time,
         applied: &[Time],
         round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
-    ) -> Span {
+    ) -> Duration {
         let awaited = self.draw_responses(route, round_trip);
 
         self.first_responses(awaited)
@@ -71,8 +71,8 @@ impl ThresholdCalculator {
         let awaited = route.for_each_asked(|replica| {
             let delays = if self.reads_locally {
                 ReplicaRoundTrip {
-                    out: Span::ZERO,
-                    total: Span::ZERO,
+                    out: Duration::ZERO,
+                    total: Duration::ZERO,
                 }
             } else {
                 round_trip(replica)

@@ -132,12 +132,12 @@ fn later_commit(a: Time, b: Time) -> Time {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use edgelag_base::Span;
+    use edgelag_base::Duration;
 
     const KEY: KeyId = KeyId(0);
 
     fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
+        Time::ZERO + Duration::from_nanos(nanos)
     }
 
     /// The writes of replica 0 commit at 10 and 30, and the write of replica 1 commits at 20. At

@@ -142,10 +142,10 @@ pub(super) fn partition_point_near(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use edgelag_base::Span;
+    use edgelag_base::Duration;
 
     fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
+        Time::ZERO + Duration::from_nanos(nanos)
     }
 
     /// Commits at 10, 20, …, 1000: at time t the first t / 10 versions have committed, for any

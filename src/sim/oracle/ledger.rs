@@ -1,6 +1,6 @@
 //! The commits of a namespace during the simulation.
 
-use edgelag_base::{KeyId, KeyMap, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, KeyMap, Time, Version};
 
 use super::commits::{Commit, CommitLog};
 use super::verdict::{Verdict, judge, newest_committed};
@@ -119,7 +119,7 @@ impl Ledger {
     }
 
     /// Whether a later version than `version` has already committed.
-    pub(crate) fn is_outranked(&self, key: KeyId, version: Version) -> bool {
+    pub(crate) fn is_superseded(&self, key: KeyId, version: Version) -> bool {
         self.histories
             .get(key)
             .is_some_and(|history| history.newest > history.rank(&self.order, key, version))
@@ -347,12 +347,12 @@ impl KeyHistory {
 
     fn is_discarded(&self, index: usize) -> bool {
         let place = self.places.get(index);
-        place.is_some_and(|place| place.outranked_by().is_some())
+        place.is_some_and(|place| place.superseded_by().is_some())
     }
 
     /// The newest version that had committed before a time.
     fn newest_before(&self, time: Time) -> Option<Place> {
-        let just_before = time.earlier_by(Span::from_nanos(1));
+        let just_before = time.earlier_by(Duration::from_nanos(1));
         let rank = newest_committed(self.log.commits(), just_before, self.newest);
         Some(self.places[rank.checked_sub(1)?])
     }
@@ -374,7 +374,7 @@ mod tests {
     const KEY: KeyId = KeyId(0);
 
     fn at(nanos: u64) -> Time {
-        Time::ZERO + Span::from_nanos(nanos)
+        Time::ZERO + Duration::from_nanos(nanos)
     }
 
     /// Concurrent writes with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10
@@ -388,8 +388,8 @@ mod tests {
         ledger.commit(KEY, last, at(6));
 
         let between = ledger.issue_stamped(KEY, 20, false, at(0));
-        assert!(ledger.is_outranked(KEY, between));
-        assert!(!ledger.is_outranked(KEY, last));
+        assert!(ledger.is_superseded(KEY, between));
+        assert!(!ledger.is_superseded(KEY, last));
         assert_eq!(ledger.judge(KEY, first, at(6), at(6)).behind, 1);
 
         ledger.commit(KEY, between, at(7));
@@ -425,11 +425,11 @@ mod tests {
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(12)).number(), 21);
     }
 
-    /// Six versions commit out of order, with and without time stamps. After freeing, each read has
-    /// the verdict of a ledger that keeps everything, or else the ledger notices. It never
-    /// complains about version 4 and later ones from 30 on, when the first of them committed.
+    /// Six versions commit out of order, with and without time stamps. After garbage collection,
+    /// each read has the verdict of a ledger that keeps everything, or else the ledger notices. It
+    /// never complains about version 4 and later ones from 30 on, when the first of them committed.
     #[test]
-    fn freeing_changes_no_verdict_unnoticed() {
+    fn garbage_collection_changes_no_verdict_unnoticed() {
         let ledger = |is_stamped: bool| {
             let mut ledger = Ledger::default();
             for number in 1..=6 {
@@ -447,17 +447,18 @@ mod tests {
 
         for is_stamped in [false, true] {
             for (number, time) in (0..=6).flat_map(|n| (0..14).map(move |t| (n, at(5 * t)))) {
-                let mut freeing = ledger(is_stamped);
+                let mut garbage_collection = ledger(is_stamped);
                 let mut freed = Vec::new();
-                freeing.free_before(KEY, Version::present(4), |it| freed.push(it.number));
+                garbage_collection
+                    .free_before(KEY, Version::present(4), |it| freed.push(it.number));
                 assert_eq!(freed, [1, 2, 3]);
 
                 let version = Version::present(number);
-                let needs_freed = freeing.needs_freed(KEY, version, time);
+                let needs_freed = garbage_collection.needs_freed(KEY, version, time);
                 assert_eq!(needs_freed, number < 4 || time < at(30));
                 if !needs_freed {
                     let expected = ledger(is_stamped).judge(KEY, version, time, time);
-                    assert_eq!(freeing.judge(KEY, version, time, time), expected);
+                    assert_eq!(garbage_collection.judge(KEY, version, time, time), expected);
                 }
             }
         }

@@ -70,7 +70,7 @@ impl Updates {
             version,
             location,
             base,
-            is_outranked: writes[index..].iter().any(IssuedWrite::has_committed),
+            is_superseded: writes[index..].iter().any(IssuedWrite::has_committed),
             state: WriteState::Pending,
             follows_freed: false,
             freed_ancestors: 0,
@@ -113,7 +113,7 @@ impl Updates {
 
         if let Some(base) = writes[index].base {
             conflict.is_update = true;
-            conflict.has_outdated_base = is_overwritten || writes[index].is_outranked;
+            conflict.has_outdated_base = is_overwritten || writes[index].is_superseded;
 
             // The update has not read the committed versions between its base and its own version,
             // and overwrites them.
@@ -229,7 +229,7 @@ struct IssuedWrite {
     base: Option<Version>,
     /// Whether a later version had already committed when this one was issued. Possible if clocks
     /// order versions.
-    is_outranked: bool,
+    is_superseded: bool,
     state: WriteState,
     /// Whether the writes before it have been freed.
     follows_freed: bool,

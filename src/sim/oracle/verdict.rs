@@ -3,7 +3,7 @@
 //! This module identifies a version by its *rank*, which is its position among the versions of its
 //! key. The initial value has rank 0, and the first write has rank 1.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 
 use super::commits::{Commit, partition_point_near};
 
@@ -38,14 +38,14 @@ impl Verdict {
     }
 
     /// Time from the commit of the first missed version to the start of the read.
-    pub(crate) fn overdue(&self, invoked: Time) -> Span {
+    pub(crate) fn overdue(&self, invoked: Time) -> Duration {
         invoked.since(self.first_missed)
     }
 
     /// Time from [`Verdict::last_commit`] to the start of the read; `None` if no version had
     /// committed by then.
     #[inline]
-    pub(crate) fn time_since_last_commit(&self, invoked: Time) -> Option<Span> {
+    pub(crate) fn time_since_last_commit(&self, invoked: Time) -> Option<Duration> {
         if self.last_commit == Time::NEVER {
             return None;
         }

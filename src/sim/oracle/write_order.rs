@@ -12,7 +12,7 @@ use edgelag_base::{KeyId, Version};
 /// The place of a version among those of its key. A greater place is newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Place {
-    /// The number of the version or, if it is discarded, that of the version that outranks it.
+    /// The number of the version or, if it is discarded, that of the version that supersedes it.
     pub(super) anchor: u32,
     /// 0, or for discarded versions a count that ascends in the order of their arrival.
     arrival: u32,
@@ -37,7 +37,7 @@ impl Place {
     }
 
     /// If the version is discarded: the number of an older version with a later time stamp.
-    pub const fn outranked_by(self) -> Option<u32> {
+    pub const fn superseded_by(self) -> Option<u32> {
         if self.arrival > 0 {
             Some(self.anchor)
         } else {
@@ -67,10 +67,10 @@ impl WriteOrder {
         discarded.copied().unwrap_or(Place::from_version(version))
     }
 
-    /// A place for a new version that the version at `outranking` makes replicas discard.
-    pub(super) fn place_after(&self, outranking: Place, version: Version) -> Place {
+    /// A place for a new version that the version at `superseding` makes replicas discard.
+    pub(super) fn place_after(&self, superseding: Place, version: Version) -> Place {
         Place {
-            anchor: outranking.anchor,
+            anchor: superseding.anchor,
             arrival: self.discarded.len() as u32 + 1,
             number: version.number(),
         }
@@ -78,7 +78,7 @@ impl WriteOrder {
 
     /// Adds a version of a key.
     pub(super) fn insert(&mut self, key: KeyId, place: Place) {
-        if place.outranked_by().is_some() {
+        if place.superseded_by().is_some() {
             self.discarded.insert((key, place.number), place);
         }
     }

@@ -56,7 +56,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// From its commit in `source` on, a write is also the newest one here, although it arrives later.
+    /// From its commit in `source` on, a write is also the newest one here, although it arrives
+    /// later.
     pub(crate) fn expect_change(
         &mut self,
         source: &ReplicaGroup,
@@ -113,7 +114,7 @@ impl ReplicaGroup<'_> {
         let Exchange { key, version, .. } = write.exchange;
 
         if self.clocks.is_some() {
-            self.count_outranked(key, version, weight, &mut meter.tally);
+            self.count_superseded(key, version, weight, &mut meter.tally);
         }
 
         // A change has no client, whose operation would be billed.

@@ -1,10 +1,10 @@
 //! Computes reads at the replicas without messages, once all writes have been simulated.
 //!
-//! Such a trial has no faults, timeouts or servers, so a read depends only on its network delays and
-//! the recorded history of the replicas. Each delay comes from the random stream that its message
-//! would use, so both executions find the same times.
+//! Such a trial has no faults, timeouts or servers, so a read depends only on its network delays
+//! and the recorded history of the replicas. Each delay comes from the random stream that its
+//! message would use, so both executions find the same times.
 
-use edgelag_base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{ExchangeKind, ReadPath};
@@ -138,12 +138,16 @@ impl ComputedReads {
 
 /// The network delays from the requester to the coordinator, and back.
 #[inline]
-fn coordinator_delays(trial: &Trial, request: Request, coordinator: LocationIx) -> (Span, Span) {
+fn coordinator_delays(
+    trial: &Trial,
+    request: Request,
+    coordinator: LocationIx,
+) -> (Duration, Duration) {
     let Request {
         from, rng_stream, ..
     } = request;
     if from == coordinator {
-        return (Span::ZERO, Span::ZERO);
+        return (Duration::ZERO, Duration::ZERO);
     }
 
     let up_stream = Purpose::CoordinatorUp.of(rng_stream);

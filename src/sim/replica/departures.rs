@@ -2,7 +2,7 @@
 //! is down sends nothing, so its outage delays or destroys them. So does a link that fails
 //! before they leave.
 
-use edgelag_base::{LocationIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::faults::{Disk, FaultEffect};
 use edgelag_model::replication::{Delivery, Message, Participant};
 
@@ -14,13 +14,17 @@ use crate::group::transit::OutgoingMessage;
 impl ReplicaGroup<'_> {
     /// The lag of the receiver of a message, if that is a replica and the message enters its log.
     #[inline]
-    pub(super) fn lag_of_message(&mut self, context: &Context, outgoing: OutgoingMessage) -> Span {
+    pub(super) fn lag_of_message(
+        &mut self,
+        context: &Context,
+        outgoing: OutgoingMessage,
+    ) -> Duration {
         let OutgoingMessage { trip, delivery, .. } = outgoing;
         if !matches!(delivery, Delivery::InOrder) {
-            return Span::ZERO;
+            return Duration::ZERO;
         }
         let Participant::Replica(follower) = trip.to else {
-            return Span::ZERO;
+            return Duration::ZERO;
         };
 
         let source = self.location_of(trip.from, outgoing.coordinator);
@@ -35,9 +39,9 @@ impl ReplicaGroup<'_> {
         &mut self,
         context: &Context,
         outgoing: OutgoingMessage,
-        wait: Span,
-        held: Span,
-    ) -> Option<Span> {
+        wait: Duration,
+        held: Duration,
+    ) -> Option<Duration> {
         let Some(faults) = &context.faults else {
             return Some(wait);
         };
@@ -77,12 +81,12 @@ impl ReplicaGroup<'_> {
 
     /// Whether the sender of a message still has it after a restart. A write that a coordinator
     /// sends only once is in its memory.
-    fn is_on_disk(&self, outgoing: OutgoingMessage, wait: Span) -> bool {
+    fn is_on_disk(&self, outgoing: OutgoingMessage, wait: Duration) -> bool {
         let is_write = matches!(
             outgoing.trip.message,
             Message::Store | Message::Relay | Message::Spread | Message::Apply
         );
-        let is_queued = wait > Span::ZERO;
+        let is_queued = wait > Duration::ZERO;
         is_write && (is_queued || self.spec.policy.resends_writes())
     }
 

@@ -1,6 +1,6 @@
 //! Exchanges with the replicas: a request on its way to the replication policy.
 
-use edgelag_base::{Failure, KeyId, LocationIx, ReplicaIx, RngStream, Span, Version};
+use edgelag_base::{Duration, Failure, KeyId, LocationIx, ReplicaIx, RngStream, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{Exchange, ExchangeKind, Policy};
@@ -88,7 +88,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Sends a new request to its coordinator, unless it must first wait for a confirmation.
     #[inline]
-    fn start(&mut self, running: RunningExchange, timeout: Option<Span>) {
+    fn start(&mut self, running: RunningExchange, timeout: Option<Duration>) {
         let RunningExchange {
             from, rng_stream, ..
         } = running;

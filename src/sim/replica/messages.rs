@@ -1,6 +1,6 @@
 //! Messages between the participants of an exchange: its coordinator and the replicas.
 
-use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::replication::{Delivery, ExchangeKind, Message, Participant};
 
 use super::ReplicaHandler;
@@ -22,7 +22,7 @@ impl ReplicaHandler<'_, '_> {
         &mut self,
         id: ExchangeId,
         trip: MemberMessage,
-        wait: Span,
+        wait: Duration,
         delivery: Delivery,
     ) {
         let running = &self.exchanges[id];
@@ -80,7 +80,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Keeps catch-ups from overtaking the write in a message, even if the message is lost.
-    fn note_wait_of_write(&mut self, id: ExchangeId, trip: MemberMessage, wait: Span) {
+    fn note_wait_of_write(&mut self, id: ExchangeId, trip: MemberMessage, wait: Duration) {
         let policy = &self.group.spec.policy;
         if policy.delays_writes()
             && trip.message == policy.final_message()
@@ -93,7 +93,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Records the wait of a write for a replica, and for those that get the write through it.
-    fn note_wait_downstream(&mut self, id: ExchangeId, replica: ReplicaIx, wait: Span) {
+    fn note_wait_downstream(&mut self, id: ExchangeId, replica: ReplicaIx, wait: Duration) {
         let write = self.write_at(id, replica);
         self.group.note_lagging(write, self.context.now(), wait);
 
@@ -141,7 +141,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Lets the messages of the keys that a sample lacks enter the channel before this one.
-    fn send_absent_before(&mut self, outgoing: OutgoingMessage, wait: Span, delay: Span) {
+    fn send_absent_before(&mut self, outgoing: OutgoingMessage, wait: Duration, delay: Duration) {
         let OutgoingMessage {
             coordinator,
             trip,
@@ -162,7 +162,12 @@ impl ReplicaHandler<'_, '_> {
     /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery
     /// demands. Returns when it arrives.
     #[inline]
-    fn enter_channel(&mut self, outgoing: OutgoingMessage, wait: Span, delay: Span) -> Time {
+    fn enter_channel(
+        &mut self,
+        outgoing: OutgoingMessage,
+        wait: Duration,
+        delay: Duration,
+    ) -> Time {
         let now = self.context.now();
         let unqueued = now + (wait + delay);
 

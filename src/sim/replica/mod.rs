@@ -27,7 +27,7 @@ mod waiting;
 
 use std::ops::{Index, IndexMut};
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::replication;
 use edgelag_model::replication::ExchangeKind;
 
@@ -82,7 +82,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Schedules an event of an exchange `delay` from now.
     #[inline]
-    fn schedule(&mut self, id: ExchangeId, delay: Span, event: impl FnOnce(Hold) -> Event) {
+    fn schedule(&mut self, id: ExchangeId, delay: Duration, event: impl FnOnce(Hold) -> Event) {
         let priority = self.exchanges[id].priority();
         self.context
             .after(delay, priority, event(self.exchanges.hold(id)));

@@ -1,6 +1,6 @@
 //! Responses on their way from the coordinator to the requester.
 
-use edgelag_base::{Failure, Span};
+use edgelag_base::{Duration, Failure};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::ExchangeKind;
@@ -72,7 +72,7 @@ impl ReplicaHandler<'_, '_> {
         subject: Subject,
         ends: Endpoints,
         value: Option<SentValue>,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let stream = self
             .context
             .trial
@@ -88,7 +88,7 @@ impl ReplicaHandler<'_, '_> {
 
     /// Lets a response reach the requester after `delay`.
     #[inline]
-    fn schedule_reply(&mut self, id: ExchangeId, delay: Option<Span>) {
+    fn schedule_reply(&mut self, id: ExchangeId, delay: Option<Duration>) {
         let running = &self.exchanges[id];
         match (running.exchange.kind, delay) {
             (ExchangeKind::Write, None) => self.receive_response(id),

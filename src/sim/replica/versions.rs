@@ -1,6 +1,6 @@
 //! Versions of writes, and the rejection of requests.
 
-use edgelag_base::{Failure, Span, Time, Version};
+use edgelag_base::{Duration, Failure, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::quota::QuotaRequest;
@@ -148,7 +148,7 @@ impl ReplicaHandler<'_, '_> {
 
 /// How long a written value lives from its acceptance on: what its request says, or else a draw for
 /// its population. `None` if it doesn't expire.
-fn value_ttl(case: &Case, write: &RunningExchange, value: NewValue) -> Option<Span> {
+fn value_ttl(case: &Case, write: &RunningExchange, value: NewValue) -> Option<Duration> {
     if let Some(ttl) = write.tags.as_ref().and_then(|tags| tags.ttls.value) {
         return Some(ttl);
     }

@@ -1,6 +1,6 @@
 //! Exchanges that wait until a replica has caught up, and what faults do to the log.
 
-use edgelag_base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 use edgelag_model::replication::{
     Applied, Coupling, ExchangeKind, LogTarget, Message, Participant,
 };
@@ -143,12 +143,12 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Notifies a replica that it has what an exchange awaits, after the events that are already due
-    /// at this instant.
+    /// Notifies a replica that it has what an exchange awaits, after the events that are already
+    /// due at this instant.
     fn wake(&mut self, hold: Hold, replica: ReplicaIx) {
         let priority = self.exchanges[hold.id()].priority();
         let event = Event::AtMember(hold, Participant::Replica(replica), Message::CaughtUp);
-        self.context.after(Span::ZERO, priority, event);
+        self.context.after(Duration::ZERO, priority, event);
     }
 }
 
@@ -196,7 +196,7 @@ impl ReplicaGroup<'_> {
         let from = self.placement.at[leader];
         let to = self.placement.at[replica];
         let is_silent = self.keeps_connections()
-            && faults.remaining_silence(from, to, context.now()) > Span::ZERO;
+            && faults.remaining_silence(from, to, context.now()) > Duration::ZERO;
         replica == leader || !(faults.is_partitioned(from, to) || is_silent)
     }
 }

@@ -1,6 +1,6 @@
 //! Egress: the link of a location sends one value after another.
 
-use edgelag_base::{Failure, LocationIx, Span, Time};
+use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::Snapshot;
 
 use crate::context::Context;
@@ -37,9 +37,9 @@ impl Stations<'_> {
         context: &Context,
         Endpoints { from, to }: Endpoints,
         value: SentValue,
-    ) -> Result<Span, Dropped> {
+    ) -> Result<Duration, Dropped> {
         if from == to || !self.exist() {
-            return Ok(Span::ZERO);
+            return Ok(Duration::ZERO);
         }
         self.transfer(context, from, value)
             .map_err(|SenderDown { .. }| Dropped)
@@ -52,9 +52,9 @@ impl Stations<'_> {
         &mut self,
         context: &Context,
         ends: Endpoints,
-        delay: Result<Option<Span>, Dropped>,
+        delay: Result<Option<Duration>, Dropped>,
         value: SentValue,
-    ) -> Result<Option<Span>, Dropped> {
+    ) -> Result<Option<Duration>, Dropped> {
         let Some(delay) = delay? else {
             return Ok(None);
         };
@@ -69,12 +69,12 @@ impl Stations<'_> {
         context: &Context,
         from: LocationIx,
         value: SentValue,
-    ) -> Result<Span, SenderDown> {
+    ) -> Result<Duration, SenderDown> {
         if value.is_absent {
-            return Ok(Span::ZERO);
+            return Ok(Duration::ZERO);
         }
         let Some(link) = self.links.get_mut(from.index()) else {
-            return Ok(Span::ZERO);
+            return Ok(Duration::ZERO);
         };
 
         let case = context.trial.case;
@@ -117,8 +117,8 @@ impl Stations<'_> {
         from: LocationIx,
         response: &mut Response,
         thinning: u32,
-        delay: Option<Span>,
-    ) -> Option<Span> {
+        delay: Option<Duration>,
+    ) -> Option<Duration> {
         let operation = &response.operation;
         let has_value = operation.phase == Phase::Reading && response.snapshot.failure.is_none();
         if !has_value {
@@ -141,7 +141,7 @@ impl Stations<'_> {
             }
         };
 
-        if transfer == Span::ZERO {
+        if transfer == Duration::ZERO {
             return delay;
         }
         Some(delay.unwrap_or_default() + transfer)

@@ -1,6 +1,6 @@
 //! The state of the outgoing link of a location.
 
-use edgelag_base::{Bytes, LocationIx, Span, Time};
+use edgelag_base::{Bytes, Duration, LocationIx, Time};
 use edgelag_model::case::Resource;
 
 use crate::server::demand::LinkDemand;
@@ -45,6 +45,6 @@ impl Link {
         // Values have no random streams, but their times tell them apart.
         let rng_stream = trial.rng_stream.substream(trial.streams.location(at));
         let queue = trial.steady_queue(Resource::Link(at));
-        now + queue.map_or(Span::ZERO, |queue| queue.draw_wait(now, rng_stream))
+        now + queue.map_or(Duration::ZERO, |queue| queue.draw_wait(now, rng_stream))
     }
 }

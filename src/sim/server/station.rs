@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use slab::Slab;
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Span, StationIx, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, RngStream, StationIx, Time};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Resource;
 use edgelag_model::replication::{Message, Participant};
@@ -206,9 +206,9 @@ impl<'a> Station<'a> {
     }
 
     /// Draws a service time without faults.
-    fn service_time(&self, task: Task) -> Span {
+    fn service_time(&self, task: Task) -> Duration {
         let distribution = self.spec.service.of(task.work);
-        distribution.map_or(Span::ZERO, |time| time.first_of(task.rng_stream))
+        distribution.map_or(Duration::ZERO, |time| time.first_of(task.rng_stream))
     }
 
     /// Records the length of the queue until now. Must be called before each change of the queue.

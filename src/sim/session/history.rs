@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Span, Time, Version};
+use edgelag_base::{Duration, Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::case::Break;
 use edgelag_model::workload::OpKind;
 
@@ -206,7 +206,7 @@ impl Record {
     }
 
     /// The time from the first missed commit to the start of the operation, if it is a stale read.
-    pub fn overdue(&self) -> Option<Span> {
+    pub fn overdue(&self) -> Option<Duration> {
         self.staleness()
             .map(|stale| self.begun.since(stale.first_missed))
     }
@@ -260,7 +260,7 @@ pub struct BrokenFlow {
     /// repeated an operation within an attempt, this is the last one.
     pub attempts: Vec<Vec<Record>>,
     /// If it found too new a version: for how long the required one had been replaced.
-    pub keep_needed: Option<Span>,
+    pub keep_needed: Option<Duration>,
     /// Whether the required value had been deleted or had expired, rather than been replaced.
     pub was_removed: bool,
     /// If its last step is held against another key: the change that only one of the two steps saw.

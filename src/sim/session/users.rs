@@ -3,7 +3,7 @@
 use rand::RngExt;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, Time, Version};
 use edgelag_model::case::{Case, Population, UserSessions};
 use edgelag_model::replication::Position;
 use edgelag_model::workload::OpKind;
@@ -30,7 +30,7 @@ pub(crate) struct Users {
     /// The newest version of each key that a user has read or written.
     seen: FxHashMap<(ClientId, NamespaceIx, KeyId), Version>,
     /// For each population: for how long after a write its users read from the primary.
-    primary_after_write: Vec<Option<Span>>,
+    primary_after_write: Vec<Option<Duration>>,
     /// Until when each user who has written reads from the primary.
     primary_until: FxHashMap<ClientId, Time>,
     /// The latest position in each namespace's log that a user with a token has seen or written.
@@ -187,7 +187,7 @@ impl Users {
     }
 }
 
-fn primary_after_write(population: &Population) -> Option<Span> {
+fn primary_after_write(population: &Population) -> Option<Duration> {
     population.sessions.as_ref()?.primary_after_write
 }
 

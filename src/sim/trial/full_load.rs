@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rand::RngExt;
 
-use edgelag_base::{RngStream, Span, Time};
+use edgelag_base::{Duration, RngStream, Time};
 use edgelag_model::case::Resource;
 
 use crate::trial::Trial;
@@ -26,11 +26,11 @@ pub(crate) struct SteadyQueue {
 
 impl SteadyQueue {
     /// Draws the wait of a request that arrives `now`.
-    pub(crate) fn draw_wait(&self, now: Time, request: RngStream) -> Span {
+    pub(crate) fn draw_wait(&self, now: Time, request: RngStream) -> Duration {
         // A message that is sent again has the same stream, but must not have the same wait.
         let mut rng = Purpose::Turn.of(request).substream(now.label()).rng();
         let seconds = self.waits[rng.random_range(0..self.waits.len())];
-        Span::from_nanos_f64(1e9 * f64::from(seconds))
+        Duration::from_nanos_f64(1e9 * f64::from(seconds))
     }
 }
 

@@ -17,7 +17,8 @@ use crate::trial::read_together::leading_key;
 use crate::trial::streams::Purpose;
 
 impl Trial<'_> {
-    /// What a cache needs to draw the initial entry of a key. `None` unless caches are filling `now`.
+    /// What a cache needs to draw the initial entry of a key. `None` unless caches are filling
+    /// `now`.
     #[inline]
     pub(crate) fn warm_start(
         &self,
@@ -35,8 +36,8 @@ impl Trial<'_> {
         let of_cache = self.cache_stream(cache, Purpose::InitialExpiry);
         let mut rng_stream = of_cache.substream(u64::from(key.0));
         if let Some(sample) = &self.sample {
-            // Otherwise the entry would expire at the same point of all stretches.
-            rng_stream = rng_stream.substream(sample.start_of_stretch(now).label());
+            // Otherwise the entry would expire at the same point of all windows.
+            rng_stream = rng_stream.substream(sample.start_of_window(now).label());
         }
 
         Some(WarmStart {

@@ -21,7 +21,9 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashSet;
 
-use edgelag_base::{Freeing, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
+use edgelag_base::{
+    Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time,
+};
 use edgelag_model::case::{Case, Namespace, PhaseTimes, Population, Stream};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
@@ -83,12 +85,12 @@ pub(crate) struct Trial<'a> {
     pub(crate) sizes: Vec<ValueSizes<'a>>,
     pub(crate) detours: Detours,
     /// By station; see [`read_times::slowest_reads`].
-    pub(crate) slowest_reads: Vec<Span>,
+    pub(crate) slowest_reads: Vec<Duration>,
     /// The occurrences of all faults, sorted by fault, then by time.
     pub(crate) faults: Vec<Occurrence>,
     /// When faults and peaks are active; `None` if the case has none.
     pub(crate) phase_times: Option<Arc<PhaseTimes>>,
-    pub(crate) freeing: Freeing,
+    pub(crate) garbage_collection: GarbageCollection,
     /// [`Case::max_timers`], which reads all streams.
     pub(crate) max_timers: u64,
     on_progress: &'a OnProgress<'a>,
@@ -97,7 +99,7 @@ pub(crate) struct Trial<'a> {
 impl<'a> Trial<'a> {
     /// Prepares the trial with this number, from 0.
     pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
-        let rng_stream = RngStream::of_trial(case.seed, number);
+        let rng_stream = RngStream::for_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
         let keys: Vec<ClientKeys> = case
             .populations
@@ -146,7 +148,7 @@ impl<'a> Trial<'a> {
             phase_times,
             full_load: has_full_load.then(FullLoad::new),
             faults,
-            freeing: Freeing::Never,
+            garbage_collection: GarbageCollection::Never,
             max_timers: case.max_timers(),
             on_progress,
         }
@@ -192,7 +194,7 @@ impl<'a> Trial<'a> {
         from: LocationIx,
         to: LocationIx,
         rng_stream: RngStream,
-    ) -> Option<Span> {
+    ) -> Option<Duration> {
         (from != to).then(|| self.network.delay(leg, from, to, rng_stream))
     }
 
@@ -226,7 +228,7 @@ impl<'a> Trial<'a> {
         coordinator: LocationIx,
         replica: ReplicaIx,
         exchange: RngStream,
-    ) -> Span {
+    ) -> Duration {
         let at = namespace.placement.at[replica];
         let rng_stream = Purpose::ToReplica.nth(exchange, replica.0);
         self.network.delay(leg, coordinator, at, rng_stream)
@@ -241,7 +243,7 @@ impl<'a> Trial<'a> {
         replica: ReplicaIx,
         coordinator: LocationIx,
         exchange: RngStream,
-    ) -> Span {
+    ) -> Duration {
         let at = namespace.placement.at[replica];
         let purpose = self.answer_purpose(Purpose::FromReplica, leg, at, coordinator);
         let rng_stream = purpose.nth(exchange, replica.0);
@@ -256,7 +258,7 @@ impl<'a> Trial<'a> {
         coordinator: LocationIx,
         message: MemberMessage,
         exchange: RngStream,
-    ) -> Span {
+    ) -> Duration {
         let leg = message.leg();
         let rng_stream = message.delay_stream(exchange);
 
@@ -307,18 +309,18 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
 }
 
 /// How long clients keep trying an operation whose attempts all time out.
-fn longest_wait(case: &Case, clients: &Population) -> Span {
+fn longest_wait(case: &Case, clients: &Population) -> Duration {
     let timeout = clients
         .timeout
         .or(case.namespaces[clients.namespace].timeout);
     // The timeout of a namespace starts only when the request has reached its location.
-    let attempt = timeout.map_or(Span::ZERO, |timeout| timeout + timeout);
+    let attempt = timeout.map_or(Duration::ZERO, |timeout| timeout + timeout);
 
     let mut wait = attempt;
     if let Some(retries) = clients.retries {
         for earlier in 0..retries.retries {
             // Jitter at most doubles a backoff.
-            wait += Span::from_nanos_f64(2.0 * retries.mean_backoff_nanos(earlier)) + attempt;
+            wait += Duration::from_nanos_f64(2.0 * retries.mean_backoff_nanos(earlier)) + attempt;
         }
     }
     wait

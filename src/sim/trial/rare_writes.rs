@@ -1,5 +1,5 @@
-//! Draws in which windows the items of a sample have their rare writes and lost purges, and what their
-//! stretches weigh then. [`RareWrites`] explains the method.
+//! Draws in which windows the items of a sample have their rare writes and lost purges, and what
+//! their windows weigh then. [`RareWrites`] explains the method.
 
 use std::ops::Range;
 
@@ -25,8 +25,8 @@ pub(super) struct RareItems {
     losses: FxHashMap<GroupItem, Vec<Loss>>,
 }
 
-/// A purge that is lost for the commits of an item in some time. That lasts from one of its writes to
-/// the next, so it usually has one commit, and each commit has the true probability of a loss.
+/// A purge that is lost for the commits of an item in some time. That lasts from one of its writes
+/// to the next, so it usually has one commit, and each commit has the true probability of a loss.
 struct Loss {
     purge: LossyPurge,
     times: Range<Time>,
@@ -38,13 +38,14 @@ impl RareItems {
         self.items.contains(&item)
     }
 
-    /// The weight of an item in the stretch of a period, unless it is the usual one.
+    /// The weight of an item in the window of a period, unless it is the usual one.
     #[inline]
     pub(super) fn weight(&self, item: GroupItem, period: usize) -> Option<u64> {
         self.weights.get(&(item, period)).copied()
     }
 
-    /// Whether a [`LossyPurge`] for a commit `at` some time is lost; `None` if that is left to chance.
+    /// Whether a [`LossyPurge`] for a commit `at` some time is lost; `None` if that is left to
+    /// chance.
     pub(super) fn is_lost(
         &self,
         item: GroupItem,
@@ -76,12 +77,12 @@ pub(super) struct Splitter<'a> {
 struct Visit {
     period: usize,
     writes: Vec<NextArrival>,
-    /// The factor on the weight of its stretch.
+    /// The factor on the weight of its window.
     factor: f64,
 }
 
 impl<'a> Splitter<'a> {
-    /// `times` has the window of each period, which are also those of `windows`.
+    /// `times` has the padded window of each period, which are also those of `windows`.
     pub(super) fn new(
         case: &Case,
         plan: &'a Sample,
@@ -153,8 +154,8 @@ impl<'a> Splitter<'a> {
         self.drawn
     }
 
-    /// Draws the writes of an item in the pair that begins with the period `first`. Without a chance
-    /// of a split, they are not rare.
+    /// Draws the writes of an item in the pair that begins with the period `first`. Without a
+    /// chance of a split, they are not rare.
     fn draw_writes(
         &self,
         item: GroupItem,
@@ -209,8 +210,8 @@ impl<'a> Splitter<'a> {
 
         // As with writes, a loss is at most so likely that it counts once.
         let true_chance = chance_of_any(expected);
-        let stretches = visit.factor * self.rule.stretches;
-        let chance = (stretches * true_chance).min(0.5).max(true_chance);
+        let windows = visit.factor * self.rule.windows;
+        let chance = (windows * true_chance).min(0.5).max(true_chance);
         if luck >= chance {
             visit.factor *= (1.0 - true_chance) / (1.0 - chance);
             return Vec::new();

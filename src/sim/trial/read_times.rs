@@ -1,6 +1,6 @@
 //! How long a station can hold up a read at a replica.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_base::math::ln;
 use edgelag_model::case::Case;
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
@@ -9,8 +9,8 @@ use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 pub(crate) const RARE_DELAY: f64 = 1e6;
 
 /// The longest time from the arrival of a read until its response, for each of [`Case::stations`].
-/// [`Span::MAX`] if the queue may grow without bound. Faults are not included.
-pub(super) fn slowest_reads(case: &Case) -> Vec<Span> {
+/// [`Duration::MAX`] if the queue may grow without bound. Faults are not included.
+pub(super) fn slowest_reads(case: &Case) -> Vec<Duration> {
     let streams = case.populations.iter().flat_map(|clients| &clients.streams);
     let max_rate: f64 = streams.map(|stream| stream.process.max_rate()).sum();
 
@@ -22,9 +22,9 @@ pub(super) fn slowest_reads(case: &Case) -> Vec<Span> {
 
 /// Errs on the high side: it assumes that every operation in the world needs every kind of service
 /// here, as a Poisson process of `max_rate` per second.
-fn slowest_read(station: &StationSpec, max_rate: f64) -> Span {
+fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
     let Some(read) = station.service.of(ServiceKind::ReplicaRead) else {
-        return Span::ZERO;
+        return Duration::ZERO;
     };
     let slowest_service = read.rare(RARE_DELAY);
     let Some(servers) = station.servers.map(f64::from) else {
@@ -43,11 +43,11 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Span {
         .sum();
     let spare_servers = servers - max_rate * rare_work;
     if spare_servers <= 0.0 {
-        return Span::MAX;
+        return Duration::MAX;
     }
 
     // In an M/M/c queue with service time s, P(wait > t) ≤ exp(−t (c − λs) / s); see L. Kleinrock,
     // Queueing Systems, vol. 1, 1975. Requests that take at most s wait less.
     let wait = rare_work * (1.0 + ln(RARE_DELAY) / spare_servers);
-    slowest_service + Span::from_nanos_f64(wait * 1e9)
+    slowest_service + Duration::from_nanos_f64(wait * 1e9)
 }

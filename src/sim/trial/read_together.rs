@@ -4,7 +4,7 @@
 //! independent ages would need thousands of TTLs to fall into step, and would mix old and new
 //! values until then.
 
-use edgelag_base::{KeyId, NamespaceIx, Span};
+use edgelag_base::{Duration, KeyId, NamespaceIx};
 use edgelag_model::case::{Case, Flow, FlowStep, Population};
 use edgelag_model::workload::OpKind;
 
@@ -16,7 +16,7 @@ pub(super) struct LeadingKey {
     pub(super) namespace: NamespaceIx,
     pub(super) key: KeyId,
     /// How much earlier flows read it.
-    pub(super) lead: Span,
+    pub(super) lead: Duration,
 }
 
 /// The first key that is read whenever `key` is read through this cache, and never without it.
@@ -46,8 +46,8 @@ pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<Lea
 }
 
 /// The sum of the waits before these steps; `None` if any is random.
-fn constant_wait(steps: &[FlowStep]) -> Option<Span> {
-    let mut sum = Span::ZERO;
+fn constant_wait(steps: &[FlowStep]) -> Option<Duration> {
+    let mut sum = Duration::ZERO;
     for after in steps.iter().filter_map(|step| step.after.as_ref()) {
         sum += after.as_constant()?;
     }

@@ -1,4 +1,4 @@
-//! The items and the stretches of time that one trial draws from the plan of its case, and their
+//! The items and the windows of time that one trial draws from the plan of its case, and their
 //! weights.
 
 use std::ops::Range;
@@ -6,7 +6,7 @@ use std::ops::Range;
 use rand::RngExt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_base::{KeyId, NamespaceIx, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time};
 use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample};
 
 use crate::trial::Trial;
@@ -22,7 +22,7 @@ pub(crate) struct DrawnSample<'a> {
     /// In the order of [`Sample::items`].
     items: Vec<DrawnItems>,
     /// One for each period.
-    stretches: Vec<Stretch>,
+    windows: Vec<SamplingWindow>,
     /// When operations arrive, in order of time.
     pub(crate) traffic: Vec<Traffic>,
     rare: RareItems,
@@ -41,16 +41,16 @@ struct DrawnItems {
 }
 
 /// The measured part of a period.
-struct Stretch {
+struct SamplingWindow {
     times: Range<Time>,
     weight: u64,
 }
 
-/// A time without a gap in the arrivals: one or more stretches with their margins.
+/// A time without a gap in the arrivals: one or more windows with their margins.
 pub(crate) struct Traffic {
     /// It can begin before the clients of a namespace do; see [`Traffic::times_from`].
     times: Range<Time>,
-    /// The start of its first stretch. Until then, caches fill.
+    /// The start of its first window. Until then, caches fill.
     measured_from: Time,
 }
 
@@ -77,12 +77,12 @@ impl<'a> DrawnSample<'a> {
         let draw_items = |group| DrawnItems::draw(plan, group, keys, &in_flight, rng_stream);
         let items = (0..plan.items.len()).map(draw_items).collect();
 
-        let stretches = draw_stretches(plan, rng_stream.named("time"));
+        let windows = draw_windows(plan, rng_stream.named("time"));
         let mut sample = DrawnSample {
             plan,
             items,
-            traffic: with_margins(&stretches, plan.margin, case.duration),
-            stretches,
+            traffic: with_margins(&windows, plan.margin, case.duration),
+            windows,
             rare: RareItems::default(),
         };
 
@@ -113,7 +113,8 @@ impl<'a> DrawnSample<'a> {
         self.rare.contains(self.item_of(namespace, key))
     }
 
-    /// Whether [`DrawnSample::drawn_writes`] takes the place of the Poisson writes of a key at a time.
+    /// Whether [`DrawnSample::drawn_writes`] takes the place of the Poisson writes of a key at a
+    /// time.
     pub(crate) fn draws_writes_of(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> bool {
         let item = self.item_of(namespace, key);
         let is_in_flight = self.plan.writes_in_flight.iter().any(|it| it.contains(&at));
@@ -145,8 +146,8 @@ impl<'a> DrawnSample<'a> {
 
     /// The share of the time with traffic that has passed at `now`, if clients start at `begins`.
     pub(crate) fn share_of_traffic(&self, begins: Time, now: Time) -> f64 {
-        let mut passed = Span::ZERO;
-        let mut all = Span::ZERO;
+        let mut passed = Duration::ZERO;
+        let mut all = Duration::ZERO;
         for traffic in &self.traffic {
             let Range { start, end } = traffic.times_from(begins);
             passed += now.min(end).since(start);
@@ -169,9 +170,9 @@ impl<'a> DrawnSample<'a> {
         gaps
     }
 
-    /// The starts and ends of the stretches that stand for a longer time.
+    /// The starts and ends of the windows that stand for a longer time.
     pub(crate) fn cuts(&self) -> Vec<Time> {
-        let weighted = self.stretches.iter().filter(|stretch| stretch.weight > 1);
+        let weighted = self.windows.iter().filter(|window| window.weight > 1);
         weighted
             .flat_map(|it| [it.times.start, it.times.end])
             .collect()
@@ -196,24 +197,24 @@ impl<'a> DrawnSample<'a> {
             return 0;
         };
         let of_split = self.rare.weight(self.item_of(namespace, key), period);
-        of_split.unwrap_or_else(|| self.stretches[period].weight * self.key_weight(namespace, key))
+        of_split.unwrap_or_else(|| self.windows[period].weight * self.key_weight(namespace, key))
     }
 
-    /// The position of the period in whose stretch an instant is measured, if any.
+    /// The position of the period in whose window an instant is measured, if any.
     fn measuring_period(&self, at: Time) -> Option<usize> {
-        let begun = self.stretches.partition_point(|it| it.times.start <= at);
+        let begun = self.windows.partition_point(|it| it.times.start <= at);
         let period = begun.saturating_sub(1);
-        let stretch = &self.stretches[period];
+        let window = &self.windows[period];
 
         // If all of the first or last period is measured, so is what precedes or follows it, as far
         // as a full trial would.
-        let is_outside = begun == 0 || (begun == self.stretches.len() && at >= stretch.times.end);
-        let is_measured = stretch.times.contains(&at) || (is_outside && stretch.weight == 1);
+        let is_outside = begun == 0 || (begun == self.windows.len() && at >= window.times.end);
+        let is_measured = window.times.contains(&at) || (is_outside && window.weight == 1);
         is_measured.then_some(period)
     }
 
-    /// The start of the first stretch of the traffic that runs at `at`.
-    pub(super) fn start_of_stretch(&self, at: Time) -> Time {
+    /// The start of the first window of the traffic that runs at `at`.
+    pub(super) fn start_of_window(&self, at: Time) -> Time {
         self.traffic_at(at).measured_from
     }
 
@@ -226,7 +227,7 @@ impl<'a> DrawnSample<'a> {
 
 impl Trial<'_> {
     /// For how many events of the full traffic an event of this key at this time counts: 1 without
-    /// a sample, and 0 outside of the measured stretches.
+    /// a sample, and 0 outside of the measured windows.
     #[inline]
     pub(crate) fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
         match &self.sample {
@@ -263,7 +264,7 @@ impl Trial<'_> {
     }
 
     /// If the caches of a namespace are still filling at `now`, before time zero or before a
-    /// stretch: when that began.
+    /// window: when that began.
     #[inline]
     pub(super) fn filling_since(&self, namespace: NamespaceIx, now: Time) -> Option<Time> {
         let Some(sample) = &self.sample else {
@@ -397,35 +398,35 @@ impl<'a> Order<'a> {
     }
 }
 
-fn draw_stretches(plan: &Sample, rng_stream: RngStream) -> Vec<Stretch> {
+fn draw_windows(plan: &Sample, rng_stream: RngStream) -> Vec<SamplingWindow> {
     let mut rng = rng_stream.rng();
-    let mut stretches = Vec::new();
+    let mut windows = Vec::new();
     for period in &plan.periods {
-        let length = period.stretch_length();
-        // The windows of rare writes must not reach into other periods.
+        let length = period.window_length();
+        // The padded windows of rare writes must not reach into other periods.
         let spared = u64::from(plan.rare_writes.is_some());
         let earlier = rng.random_range(spared..period.weight - spared);
-        let start = period.times.start + Span::from_nanos(earlier * length.as_nanos());
-        stretches.push(Stretch {
+        let start = period.times.start + Duration::from_nanos(earlier * length.as_nanos());
+        windows.push(SamplingWindow {
             times: start..start + length,
             weight: period.weight,
         });
     }
-    stretches
+    windows
 }
 
-/// The traffic that the stretches need. It has no gap that is shorter than the margin, because old
+/// The traffic that the windows need. It has no gap that is shorter than the margin, because old
 /// entries would survive it.
-fn with_margins(stretches: &[Stretch], margin: Span, duration: Time) -> Vec<Traffic> {
+fn with_margins(windows: &[SamplingWindow], margin: Duration, duration: Time) -> Vec<Traffic> {
     let mut traffic: Vec<Traffic> = Vec::new();
-    for stretch in stretches {
-        let start = stretch.times.start.earlier_by(margin);
-        let end = (stretch.times.end + margin).min(duration);
+    for window in windows {
+        let start = window.times.start.earlier_by(margin);
+        let end = (window.times.end + margin).min(duration);
         match traffic.last_mut() {
             Some(last) if start <= last.times.end + margin => last.times.end = end,
             _ => traffic.push(Traffic {
                 times: start..end,
-                measured_from: stretch.times.start,
+                measured_from: window.times.start,
             }),
         }
     }

@@ -131,7 +131,7 @@ pub(crate) struct Streams {
 impl Streams {
     pub(crate) fn new(case: &Case, trial: RngStream) -> Streams {
         // The labels are the same in all trials.
-        let labels = RngStream::of_trial(0, 0);
+        let labels = RngStream::for_trial(0, 0);
         let locations = case
             .locations
             .iter()

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use edgelag_base::{KeyId, PopulationIx, Rng, RngStream, Span, Time};
+use edgelag_base::{Duration, KeyId, PopulationIx, Rng, RngStream, Time};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::workload::{Mix, OpKind};
 
@@ -12,7 +12,7 @@ use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.
-const STEP_OF_A_DAY: Span = Span::from_nanos(900_000_000_000);
+const STEP_OF_A_DAY: Duration = Duration::from_nanos(900_000_000_000);
 /// Times of more than ten days have longer steps.
 const MAX_STEPS: u64 = 1_000;
 
@@ -137,7 +137,7 @@ impl<'a> Writers<'a> {
         } else {
             1
         };
-        let step = Span::from_nanos(nanos / steps);
+        let step = Duration::from_nanos(nanos / steps);
 
         let mut sum = 0.0;
         let mut arrivals = vec![sum];
@@ -183,7 +183,7 @@ pub(super) fn draw_position(weights: impl Iterator<Item = f64> + Clone, rng: &mu
 pub(crate) struct ExpectedArrivals {
     pub(crate) end: Time,
     /// The length of the steps in which the rate counts as constant.
-    step: Span,
+    step: Duration,
     /// The expected arrivals in the last 0, 1, 2, … steps.
     arrivals: Vec<f64>,
 }
@@ -201,7 +201,7 @@ impl ExpectedArrivals {
         let reached = self.arrivals.get(next)?;
 
         let steps = whole_steps as f64 + (arrivals - passed) / (reached - passed);
-        let before = Span::from_nanos_f64(steps * self.step.as_nanos() as f64);
+        let before = Duration::from_nanos_f64(steps * self.step.as_nanos() as f64);
         Some(self.end.earlier_by(before))
     }
 }

@@ -173,7 +173,8 @@ impl World<'_> {
         context.budget.check(context.trial, context.now())
     }
 
-    /// Whether a freed version was needed, so that the trial has to be repeated without freeing.
+    /// Whether a freed version was needed, so that the trial has to be repeated without garbage
+    /// collection.
     pub(crate) fn has_given_up(&self) -> bool {
         self.groups
             .iter()

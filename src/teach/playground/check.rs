@@ -33,14 +33,14 @@ pub(crate) struct TextError {
     /// A short text for the place; may be empty.
     label: String,
     help: Vec<String>,
-    /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the error
-    /// is in another text.
+    /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the
+    /// error is in another text.
     place: Option<[usize; 2]>,
 }
 
 pub(crate) fn check(scenario: &ScenarioText) -> Checked {
     let failure = match scenario.load() {
-        Ok(loaded) => return Checked::Valid(Overview::of(&loaded, &scenario.text)),
+        Ok(loaded) => return Checked::Valid(Overview::new(&loaded, &scenario.text)),
         Err(failure) => failure,
     };
 
@@ -53,7 +53,7 @@ pub(crate) fn check(scenario: &ScenarioText) -> Checked {
 }
 
 impl Overview {
-    fn of(scenario: &Scenario, text: &str) -> Overview {
+    fn new(scenario: &Scenario, text: &str) -> Overview {
         let cases = &scenario.cases;
         Overview {
             title: scenario.title.clone(),

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_api::fixes::{Depth, FixBench};
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_explain::{
     Explanation, FixComparison, FixPlan, ReadSelector, Selection, TrialContext, Why, pick,
 };
@@ -154,7 +154,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
         single_case: &scenario.single_case(index),
         trial: read.trial,
     };
-    let explanation = Explanation::of(&trial_context, &traced.history, picks[0]);
+    let explanation = Explanation::new(&trial_context, &traced.history, picks[0]);
 
     let mut fixes = None;
     if read.with_fixes {
@@ -224,7 +224,7 @@ impl StaleRead {
             namespace: Some(namespace),
             location: Some(LocationIx::from_position(location)),
             key: Some(KeyId(self.key)),
-            at: Some(Time::ZERO + Span::from_nanos(self.begun_ns)),
+            at: Some(Time::ZERO + Duration::from_nanos(self.begun_ns)),
             ..ReadSelector::default()
         };
         Some((namespace, selector))

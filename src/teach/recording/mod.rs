@@ -22,7 +22,7 @@ pub use stores::{Held, Store, StoreKind};
 use serde::Serialize;
 use thiserror::Error;
 
-use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_explain::{ReadSelector, Selection, pick};
 use edgelag_model::case::Case;
 use edgelag_sim::{
@@ -116,7 +116,7 @@ pub fn record(
 
     let story = select_story(case, trial, selector)?;
     let traced = trace_key_until(case, trial, story.namespace, story.key, story.period.until);
-    Ok(Recording::of(case, trial, &story, &traced))
+    Ok(Recording::new(case, trial, &story, &traced))
 }
 
 /// Completes what the selector leaves open, which takes a run of the trial.
@@ -175,7 +175,7 @@ fn history(
 }
 
 impl Recording {
-    fn of(case: &Case, trial: u32, story: &Story, traced: &TracedKey) -> Recording {
+    fn new(case: &Case, trial: u32, story: &Story, traced: &TracedKey) -> Recording {
         let steps = &traced.trace.steps;
         let mut period = story.period;
         period.until = period.until.min(end_of_trial(case, steps));
@@ -216,7 +216,7 @@ impl Recording {
 /// The duration, or the instant after the last step if operations end later.
 fn end_of_trial(case: &Case, steps: &[Step]) -> Time {
     match steps.last() {
-        Some(last) => case.duration.max(last.at + Span::from_nanos(1)),
+        Some(last) => case.duration.max(last.at + Duration::from_nanos(1)),
         None => case.duration,
     }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
@@ -49,7 +49,7 @@ const PREFERRED_STALE_READS: usize = 3;
 /// The recording starts and ends with a pause of its length divided by this number.
 const MARGIN_DIVISOR: u64 = 24;
 /// The length of a story without stale reads: one second, so that its messages are seen.
-const MIN_LENGTH: Span = Span::from_nanos(1_000_000_000);
+const MIN_LENGTH: Duration = Duration::from_nanos(1_000_000_000);
 
 /// Which reads miss the write of a story, the most instructive kind first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -65,7 +65,7 @@ enum Rank {
 }
 
 impl Rank {
-    fn of(stale_read: &Record, write: &Record, usual_cause: Option<Cause>) -> Rank {
+    fn new(stale_read: &Record, write: &Record, usual_cause: Option<Cause>) -> Rank {
         if stale_read.location == write.location {
             Rank::SameLocation
         } else if stale_read.cause() == usual_cause {
@@ -202,7 +202,7 @@ impl<'a> KeyHistory<'a> {
         stale_reads: &[&Record],
         usual_cause: Option<Cause>,
     ) -> Candidate {
-        let rank_of = |read: &Record| Rank::of(read, write, usual_cause);
+        let rank_of = |read: &Record| Rank::new(read, write, usual_cause);
         let best_rank = stale_reads.iter().map(|read| rank_of(read)).min();
         let rank = best_rank.unwrap_or(Rank::Fresh);
         let mut best_reads = stale_reads.to_vec();
@@ -261,7 +261,7 @@ impl<'a> KeyHistory<'a> {
             .filter(|read| read.ended() <= latest);
         let until = fresh_read.map_or(last_stale, |read| read.ended());
 
-        let margin = Span::from_nanos(until.since(from).as_nanos() / MARGIN_DIVISOR);
+        let margin = Duration::from_nanos(until.since(from).as_nanos() / MARGIN_DIVISOR);
         Frame {
             period: Period {
                 from: from.earlier_by(margin),

@@ -52,7 +52,7 @@ const PURGED_STALE: Formula = Formula {
 
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
-    let caches = EdgeCaches::of(case, index)?;
+    let caches = EdgeCaches::new(case, index)?;
     let starts_settled = caches.namespace.begins < Time::ZERO;
     let is_warm = starts_settled || case.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
     if case.limits_caches() || !is_warm {
@@ -79,8 +79,8 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
     let stale_rate = mean_over_reads(&cycles, Cycle::stale);
     if caches.tier.purge.is_some() {
         return vec![
-            Expected::of(namespace, Measure::HIT_RATIO, hit_ratio, PURGED_HITS),
-            Expected::of(namespace, Measure::STALE_RATE, stale_rate, PURGED_STALE),
+            Expected::new(namespace, Measure::HIT_RATIO, hit_ratio, PURGED_HITS),
+            Expected::new(namespace, Measure::STALE_RATE, stale_rate, PURGED_STALE),
         ];
     }
 
@@ -90,15 +90,15 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
         .map(|cycle| cycle.count / cycle.length())
         .sum();
     vec![
-        Expected::of(namespace, Measure::HIT_RATIO, hit_ratio, HITS),
-        Expected::of(namespace, Measure::STALE_RATE, stale_rate, STALE),
-        Expected::of(
+        Expected::new(namespace, Measure::HIT_RATIO, hit_ratio, HITS),
+        Expected::new(namespace, Measure::STALE_RATE, stale_rate, STALE),
+        Expected::new(
             namespace,
             Measure::mean(OpKind::Read, MetricName::Behind),
             behind,
             BEHIND,
         ),
-        Expected::of(
+        Expected::new(
             namespace,
             Measure::rate(OpKind::Read, MetricName::OriginRequests),
             fetches,
@@ -144,7 +144,7 @@ fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
     }
 
     Some(Expected {
-        scope: Scope::of_flow(&flow.name),
+        scope: Scope::for_flow(&flow.name),
         measure: Measure::flow_failures_by(Break::ReadYourWrites),
         value: stale / all,
         formula: MISSED_OWN,

@@ -24,7 +24,7 @@ pub(super) struct Readers {
 impl<'a> PoissonClients<'a> {
     /// `None` if the namespace has no clients or other ones, or if anything fails, waits or is
     /// retried.
-    pub(super) fn of(case: &'a Case, index: NamespaceIx) -> Option<PoissonClients<'a>> {
+    pub(super) fn new(case: &'a Case, index: NamespaceIx) -> Option<PoissonClients<'a>> {
         if !is_undisturbed(&case.namespaces[index]) {
             return None;
         }

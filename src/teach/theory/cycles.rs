@@ -5,7 +5,7 @@
 //! share of time in it (PASTA).
 
 use edgelag_base::math::{exp, exp_m1};
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::network::{Leg, MeanDelays};
@@ -18,7 +18,7 @@ use super::clients::{KeyClass, PoissonClients, key_classes};
 /// Maximum number of keys times locations, so that formulas take no longer than the simulation.
 const MAX_CYCLES: usize = 1_000_000;
 /// Longer delays of messages count as this, for their means.
-const MAX_DELAY: Span = Span::from_nanos(60_000_000_000);
+const MAX_DELAY: Duration = Duration::from_nanos(60_000_000_000);
 
 /// The life of one key in one cache. Rates are per second, times in seconds.
 pub(super) struct Cycle {
@@ -127,7 +127,7 @@ pub(super) struct EdgeCaches<'a> {
 
 impl<'a> EdgeCaches<'a> {
     /// The caches of a namespace; `None` if cycles do not describe them.
-    pub(super) fn of(case: &'a Case, index: NamespaceIx) -> Option<EdgeCaches<'a>> {
+    pub(super) fn new(case: &'a Case, index: NamespaceIx) -> Option<EdgeCaches<'a>> {
         let namespace = &case.namespaces[index];
         let tier = namespace.edge.as_ref().filter(|tier| is_plain(tier))?;
         let has_other_caches = namespace.local.is_some() || namespace.upper.is_some();
@@ -135,7 +135,7 @@ impl<'a> EdgeCaches<'a> {
             return None;
         }
 
-        let clients = PoissonClients::of(case, index)?;
+        let clients = PoissonClients::new(case, index)?;
         if clients.issue(OpKind::Update) || clients.issue(OpKind::Delete) {
             return None;
         }
@@ -268,12 +268,12 @@ fn is_plain(tier: &TierSpec) -> bool {
         && refresh_every.is_none()
         && !ttl.is_never()
         && !ttl.is_random()
-        && ttl.longest > Span::ZERO
+        && ttl.longest > Duration::ZERO
         && negative
         && negative_ttl.is_none()
         && coalesce
-        && refresh_ahead == Span::ZERO
-        && stale_while_revalidate == Span::ZERO
+        && refresh_ahead == Duration::ZERO
+        && stale_while_revalidate == Duration::ZERO
         && write_through.as_f64() == 0.0
         && purge.as_ref().is_none_or(is_plain_purge)
 }
@@ -292,5 +292,5 @@ fn is_plain_purge(purge: &PurgeSpec) -> bool {
         loss: _,
     } = *purge;
 
-    by == PurgeBy::Key && lease && repeat_after.is_none() && batch == Span::ZERO
+    by == PurgeBy::Key && lease && repeat_after.is_none() && batch == Duration::ZERO
 }

@@ -31,7 +31,7 @@ const MIN_ENTRIES: f64 = 100.0;
 
 /// The hit ratio of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
-    let caches = EdgeCaches::of(case, index)?;
+    let caches = EdgeCaches::new(case, index)?;
     let begins = caches.namespace.begins;
     let entries_expire = caches.tier.ttl.mean < case.duration.since(begins);
     if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
@@ -60,7 +60,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     }
 
     let formula = common_eviction.map_or(LRU, Eviction::formula);
-    Some(Expected::of(
+    Some(Expected::new(
         caches.namespace,
         Measure::HIT_RATIO,
         hits / reads,

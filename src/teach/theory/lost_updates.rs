@@ -4,7 +4,7 @@ use itertools::Itertools;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::math::exp_m1;
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Measure, MetricName};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Leg;
@@ -38,7 +38,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
         return None;
     }
 
-    let clients = PoissonClients::of(case, index)?;
+    let clients = PoissonClients::new(case, index)?;
     let has_other_writes = clients.issue(OpKind::Write) || clients.issue(OpKind::Delete);
     if has_other_writes || !clients.issue(OpKind::Update) {
         return None;
@@ -57,14 +57,14 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 
     let share = |metric| Measure::rate(OpKind::Update, metric);
     Some(vec![
-        Expected::of(namespace, share(MetricName::IncrementsKept), kept, KEPT),
-        Expected::of(
+        Expected::new(namespace, share(MetricName::IncrementsKept), kept, KEPT),
+        Expected::new(
             namespace,
             share(MetricName::OverwrittenUpdates),
             overwritten,
             OVERWRITTEN,
         ),
-        Expected::of(
+        Expected::new(
             namespace,
             share(MetricName::LostUpdates),
             overwritten,
@@ -74,14 +74,14 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 }
 
 /// The time from the read to the write at the replica, if it is the same for all updates.
-fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Span> {
+fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Duration> {
     let mut durations = Vec::new();
     for population in clients.populations() {
         if population.is_triggered() {
             continue;
         }
         let think = population.think.as_ref();
-        let think = think.map_or(Some(Span::ZERO), Dist::as_constant)?;
+        let think = think.map_or(Some(Duration::ZERO), Dist::as_constant)?;
         for &location in &population.at {
             durations.push(think + constant_round_trip(case, location, replica)?);
         }
@@ -90,9 +90,9 @@ fn update_duration(case: &Case, clients: &PoissonClients, replica: LocationIx) -
 }
 
 /// `None` if the delays vary.
-fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> Option<Span> {
+fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> Option<Duration> {
     if client == replica {
-        return Some(Span::ZERO);
+        return Some(Duration::ZERO);
     }
 
     let response = case

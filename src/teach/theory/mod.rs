@@ -52,9 +52,9 @@ struct Expected {
 
 impl Expected {
     /// A value of a namespace over all locations.
-    fn of(namespace: &Namespace, measure: Measure, value: f64, formula: Formula) -> Expected {
+    fn new(namespace: &Namespace, measure: Measure, value: f64, formula: Formula) -> Expected {
         Expected {
-            scope: Scope::of_namespace(&namespace.name),
+            scope: Scope::for_namespace(&namespace.name),
             measure,
             value,
             formula,

@@ -45,7 +45,7 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
 
     let station = only_station(case)?;
     let count = station.servers?;
-    let clients = PoissonClients::of(case, NamespaceIx::from_position(0))?;
+    let clients = PoissonClients::new(case, NamespaceIx::from_position(0))?;
     let service_time = mean_service_time(station, &clients)?;
     let arrivals: f64 = clients
         .populations()
@@ -67,7 +67,7 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
 
     let at_replica = |metric, stat, value, formula| Expected {
         scope: Scope::from_station(case, station),
-        measure: Measure::of_all_ops(metric, stat),
+        measure: Measure::for_all_ops(metric, stat),
         value,
         formula,
     };

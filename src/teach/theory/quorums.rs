@@ -41,7 +41,7 @@ const LATENCY: Formula = Formula {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[index];
-    let quorums = Quorums::of(case, index)?;
+    let quorums = Quorums::new(case, index)?;
 
     let mut values = latencies(namespace, OpKind::Read, quorums.read_latency());
     values.extend(latencies(namespace, OpKind::Write, quorums.write_latency()));
@@ -54,7 +54,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 }
 
 fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expected> {
-    let row = |stat, value| Expected::of(namespace, Measure::latency(op, stat), value, LATENCY);
+    let row = |stat, value| Expected::new(namespace, Measure::latency(op, stat), value, LATENCY);
     vec![
         row(Stat::Mean, latency.mean()),
         row(Stat::P50, latency.quantile(0.5)),
@@ -66,13 +66,18 @@ fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expe
 fn visibility(namespace: &Namespace, quorums: &Quorums) -> Option<Vec<Expected>> {
     let stale = quorums.stale_at_commit();
     let fresh_at_commit = Measure::rate(OpKind::Read, MetricName::FreshAtCommit);
-    let mut values = vec![Expected::of(namespace, fresh_at_commit, 1.0 - stale, FRESH)];
+    let mut values = vec![Expected::new(
+        namespace,
+        fresh_at_commit,
+        1.0 - stale,
+        FRESH,
+    )];
 
     for stat in [Stat::P50, Stat::P99, Stat::P99_9] {
         let still_stale = 1.0 - stat.quantile()?;
         let time = ln(stale / still_stale) * quorums.write.request / f64::from(quorums.sizes.r);
         let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
-        values.push(Expected::of(namespace, measure, time.max(0.0), VISIBLE));
+        values.push(Expected::new(namespace, measure, time.max(0.0), VISIBLE));
     }
     Some(values)
 }
@@ -85,14 +90,14 @@ struct Quorums {
 }
 
 impl Quorums {
-    fn of(case: &Case, index: NamespaceIx) -> Option<Quorums> {
+    fn new(case: &Case, index: NamespaceIx) -> Option<Quorums> {
         let namespace = &case.namespaces[index];
         let PolicyKind::Quorum(quorum) = namespace.policy.kind() else {
             return None;
         };
         let sizes = quorum.classical_sizes()?;
 
-        let clients = PoissonClients::of(case, index)?;
+        let clients = PoissonClients::new(case, index)?;
         let has_caches = namespace.edge.is_some() || namespace.local.is_some();
         if has_caches || case.has_stations_or_links() || clients.issue(OpKind::Update) {
             return None;

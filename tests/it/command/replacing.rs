@@ -157,7 +157,7 @@ fn subcommands(help: &str) -> Vec<&str> {
         .collect()
 }
 
-/// The laws below must cover a new command, too.
+/// The properties below must cover a new command, too.
 #[test]
 fn every_command_that_writes_is_listed() {
     let folder = Folder::empty();
@@ -209,7 +209,7 @@ fn no_command_replaces_an_existing_file_unless_forced() {
             until("the log", || folder.text("mine") != MINE);
             signal(child.id(), "-TERM");
         }
-        let message = Ran::of(child).stderr();
+        let message = Ran::new(child).stderr();
         assert_ne!(folder.text("mine"), MINE, "{command}: {message}");
     }
 }

@@ -154,7 +154,7 @@ fn a_signal_stops_the_work_after_the_trials_within_a_second() {
 fn assert_stops(child: std::process::Child) -> Ran {
     signal(child.id(), "-TERM");
     let signalled = Instant::now();
-    let ran = Ran::of(child).exits(143);
+    let ran = Ran::new(child).exits(143);
     assert!(signalled.elapsed() < Duration::from_secs(1));
     ran
 }

@@ -49,7 +49,7 @@ fn two_signals_are_one_request() {
         }
         signal(run.id(), "-CONT");
 
-        let ran = Ran::of(run);
+        let ran = Ran::new(run);
         assert!([129, 130, 143].contains(&ran.code()), "{}", ran.code());
         assert_kept_trials(&ran, &folder);
     }
@@ -62,7 +62,7 @@ fn a_hangup_keeps_the_trials() {
     until_next_trial(&folder);
 
     signal(run.id(), "-HUP");
-    assert_kept_trials(&Ran::of(run).exits(129), &folder);
+    assert_kept_trials(&Ran::new(run).exits(129), &folder);
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_run_under_nohup_ignores_a_hangup() {
         until_next_trial(&folder);
     }
     signal(run.id(), "-TERM");
-    Ran::of(run).exits(143);
+    Ran::new(run).exits(143);
 }
 
 /// SIGTERM to Python alone. `sleep` stands for it.
@@ -101,7 +101,7 @@ fn a_run_ends_with_the_parent_that_asks_for_it() {
         if !stays_zombie {
             parent.wait().unwrap();
         }
-        let ran = Ran::of(run);
+        let ran = Ran::new(run);
         parent.wait().unwrap();
         assert_kept_trials(&ran.exits(143), &folder);
     }
@@ -125,7 +125,7 @@ fn a_signal_after_the_results_is_noticed() {
     let run = blocked_while_printing(&folder);
 
     signal(run.id(), "-TERM");
-    let message = Ran::of(run).exits(143).stderr();
+    let message = Ran::new(run).exits(143).stderr();
     assert!(message.contains("16 of 16 trials saved"), "{message}");
 
     fs::remove_file(folder.at("out/trials.edgelag")).unwrap();
@@ -167,7 +167,7 @@ fn a_signal_stops_an_export_and_leaves_no_half_written_file() {
     // The temporary file is hidden, so its name is the first.
     let first = folder.names("").remove(0);
     let was_early = (1..whole.len() as u64 / 2).contains(&size(&first)) && first.starts_with('.');
-    let code = Ran::of(child).code();
+    let code = Ran::new(child).code();
 
     // On a busy machine, the signal can come after the last line, or after the end.
     if !was_early && folder.at("hit.csv").exists() {
@@ -192,7 +192,7 @@ fn an_interrupted_explanation_leaves_nothing() {
         until("the lock", || folder.at("out/.edgelag.lock").exists());
 
         signal(why.id(), name);
-        Ran::of(why).exits(code);
+        Ran::new(why).exits(code);
         assert_eq!(folder.names(""), ["small.toml"]);
     }
 }
@@ -216,5 +216,5 @@ fn a_signal_ends_a_server_whose_log_has_no_reader() {
 
     signal(server.id(), "-TERM");
     until("the end", || server.try_wait().unwrap().is_some());
-    Ran::of(server).exits(143);
+    Ran::new(server).exits(143);
 }

@@ -50,7 +50,7 @@ struct Tables {
 
 impl Tables {
     /// Runs clients in two locations with this Poisson rate and a further setting.
-    fn of(rate: &str, setting: &str) -> Tables {
+    fn new(rate: &str, setting: &str) -> Tables {
         Tables::with_clients_at("'edges'", rate, setting)
     }
 
@@ -81,25 +81,25 @@ impl Tables {
 /// the rows that each incident has, and nothing else.
 #[test]
 fn settings_without_effect_on_rates_do_not_change_results() {
-    let plain = Tables::of("3/s", "");
+    let plain = Tables::new("3/s", "");
     let equal_hours = "day.hourly.weights = [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]";
     for (rate, setting) in [
         ("3/s", "day.sine = { peak = '20h', night = 1 }"),
         ("3/s", equal_hours),
     ] {
-        assert!(Tables::of(rate, setting) == plain, "{setting}");
+        assert!(Tables::new(rate, setting) == plain, "{setting}");
     }
     assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == plain);
 
     let no_crowd = "flash.none = { key = 1, start = '5s', for = '90s', factor = 1 }";
     let of_incidents = [",before\n", ",during\n", ",after\n", ",longest_outage,"];
-    let mut tables = Tables::of("3/s", no_crowd);
+    let mut tables = Tables::new("3/s", no_crowd);
     tables.summary = without_rows(&tables.summary, &of_incidents);
     tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);
     assert!(tables == plain);
 
     let crowd = "flash.some = { key = 1, start = '5s', for = '90s', factor = 2 }";
-    assert!(Tables::of("3/s", crowd) != plain);
+    assert!(Tables::new("3/s", crowd) != plain);
 }
 
 /// What the manifest says about the case of the small scenario.

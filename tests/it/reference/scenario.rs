@@ -9,7 +9,7 @@ use super::pages::{anchor, cell, head};
 
 /// The heading of a type that many keys share; other types get a section for each key.
 const SHARED: &[(&str, &str)] = &[
-    ("Span", "Time"),
+    ("Duration", "Time"),
     ("DistributionOfSpan", "Time or distribution"),
     ("DistributionOfBytes", "Size or distribution"),
     ("DistSpec", "Distribution of times"),

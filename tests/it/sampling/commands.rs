@@ -105,7 +105,7 @@ fn ask(request: &Value) -> Value {
     serde_json::from_slice(&answer).expect("answers are JSON")
 }
 
-/// The moving world shows a measured time, in which caches are as in a long run. The only stretch of
+/// The moving world shows a measured time, in which caches are as in a long run. The only window of
 /// this sample lasts less than a minute.
 #[test]
 #[ignore = "slow"]

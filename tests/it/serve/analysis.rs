@@ -46,7 +46,7 @@ fn a_stale_read_is_explained() {
 #[test]
 fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     let limits = "limits = { min_ttl = '30s', adjustable = ['ttl'], source = 'made up' }";
-    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    let server = Server::new(&with_namespace_line(limits), MANUAL);
     server.put("CDG", "k", "old");
     server.get("NRT", "k");
     server.put("CDG", "k", "new");
@@ -81,7 +81,7 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     let scenario = super::SCENARIO
         .replace(r#"["CDG"]"#, r#"["CDG", "IAD", "SIN"]"#)
         .replace("r = 1", "n = 2, r = 1");
-    let server = Server::of(&scenario, MANUAL);
+    let server = Server::new(&scenario, MANUAL);
     let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");
     let body = r#"[{"key":"a","value":"1"},{"key":"b","value":"1","expiration_ttl":1}]"#;
     assert_eq!(bulk.with_body(body).send().unwrap().status_code, 400);

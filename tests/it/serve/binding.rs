@@ -181,7 +181,7 @@ fn limits_are_those_of_workers_kv() {
 /// The scenario limits the writes of a key to one per second, as Workers KV does.
 #[test]
 fn frequent_writes_of_a_key_are_rejected() {
-    let server = Server::of(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
+    let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
     server.put("CDG", "k", "1");
     let rejected = server.at("CDG", "PUT", "k").with_body("2").send().unwrap();
     assert_eq!(status_line(&rejected), (429, "Too Many Requests"));
@@ -194,7 +194,7 @@ fn frequent_writes_of_a_key_are_rejected() {
 #[test]
 fn the_scenario_sets_limits() {
     let limits = "limits = { value = '1KiB', min_ttl = '5min', source = 'made up' }";
-    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    let server = Server::new(&with_namespace_line(limits), MANUAL);
     assert_eq!(put_bytes(&server, "CDG", "k", 1_024), 200);
     assert_eq!(put_bytes(&server, "CDG", "k", 1_025), 413);
 
@@ -209,7 +209,7 @@ fn the_scenario_sets_limits() {
 #[test]
 fn the_scenario_sets_the_least_expiry() {
     let limits = "limits = { min_expiry = '10min', source = 'made up' }";
-    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    let server = Server::new(&with_namespace_line(limits), MANUAL);
     let put = |query: &str| server.call_from("CDG", "PUT", &format!("/k?{query}"));
 
     assert_eq!(put("expiration_ttl=600").status_code, 200);
@@ -231,7 +231,7 @@ fn the_scenario_sets_the_least_expiry() {
 #[test]
 fn a_full_namespace_rejects_further_keys() {
     let limits = "limits = { keys = 2, source = 'made up' }";
-    let server = Server::of(&with_namespace_line(limits), MANUAL);
+    let server = Server::new(&with_namespace_line(limits), MANUAL);
     assert_eq!(server.get("CDG", "missing").status_code, 404);
     for key in ["a", "b", "a"] {
         server.put("CDG", key, "x");
@@ -257,7 +257,7 @@ fn size_in_tokyo(server: &Server) -> usize {
 /// 1 MB in all (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
 #[test]
 fn kv_instant_is_fresh_soon_and_has_its_own_limits() {
-    let server = Server::of("extends = 'cards/workers-kv-instant.toml'", MANUAL);
+    let server = Server::new("extends = 'cards/workers-kv-instant.toml'", MANUAL);
     let put = |key: &str, bytes: usize| put_bytes(&server, "FRA", key, bytes);
     assert_eq!(put("a", 1), 200);
     assert_eq!(put("b", 1), 429);

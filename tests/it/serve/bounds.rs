@@ -25,14 +25,14 @@ fn now(server: &Server) -> f64 {
 
 /// A server whose simulated clients read 20,000 times a second, so that a day takes many minutes.
 fn busy_server() -> Server {
-    Server::of(
+    Server::new(
         &SCENARIO.replace("\"1/s\"", "\"10000/s\""),
         "--clock manual",
     )
 }
 
 fn server_with_memory(limit: &str) -> Server {
-    Server::of(&format!("limits.memory = '{limit}'\n{SCENARIO}"), MANUAL)
+    Server::new(&format!("limits.memory = '{limit}'\n{SCENARIO}"), MANUAL)
 }
 
 /// Puts a value into a session. Returns the status.
@@ -229,7 +229,7 @@ fn an_explanation_cannot_fill_the_memory() {
         r#"arrivals.poisson = "1/s""#,
         "arrivals.closed = { clients = 100, think = '10ms' }",
     );
-    let server = Server::of(
+    let server = Server::new(
         &format!("limits.memory = '20MiB'\n{closed_loops}"),
         "--clock manual",
     );

@@ -69,7 +69,7 @@ const SHORT_WAIT: Duration = Duration::from_millis(200);
 #[ignore = "slow"]
 fn no_request_causes_an_internal_error_or_ends_the_session() {
     for_each_seed(60, |rng| {
-        let server = Server::of("extends = 'cards/workers-kv.toml'", MANUAL);
+        let server = Server::new("extends = 'cards/workers-kv.toml'", MANUAL);
         let address = server.address.trim_start_matches("http://");
 
         for _ in 0..rng.random_range(1..=20) {

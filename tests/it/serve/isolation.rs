@@ -91,7 +91,7 @@ fn the_session_that_was_not_used_for_longest_ends() {
 /// earlier key. One key stays all the time.
 #[test]
 fn keys_that_are_gone_do_not_count() {
-    let server = Server::of(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
+    let server = Server::new(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
 
     // A long time in caches concerns only its key.

@@ -145,7 +145,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
   = help: remove all simulated clients: --no-traffic
 
 "#]]);
-    Server::of(&flow, MANUAL);
+    Server::new(&flow, MANUAL);
 }
 
 /// The put needs 100 ms, and the session ends after 10 ms.

@@ -15,7 +15,7 @@ fn busy_scenario() -> String {
 
 /// A session whose puts and gets at two locations include stale reads and a `cacheTtl`.
 fn busy_session(options: &str) -> Server {
-    let server = Server::of(&busy_scenario(), &format!("--clock manual {options}"));
+    let server = Server::new(&busy_scenario(), &format!("--clock manual {options}"));
     for round in 0..30 {
         let writer = if round % 3 == 0 { "CDG" } else { "NRT" };
         server.put(writer, &format!("k%20{}", round % 4), "x");

@@ -76,7 +76,7 @@ fn keys_are_put_read_listed_and_deleted() {
 /// wrangler asks for a new login after the code 10000, so other failures have other codes.
 #[test]
 fn a_rejected_write_is_no_failed_login() {
-    let server = Server::of(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
+    let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
     assert_eq!(call(&server, "PUT", "/values/k", "1").status, 200);
 
     let rejected = call(&server, "DELETE", "/values/k", "");

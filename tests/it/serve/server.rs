@@ -24,11 +24,11 @@ pub(crate) struct Server {
 impl Server {
     /// Serves the scenario of the tests.
     pub(crate) fn start(options: &str) -> Server {
-        Server::of(SCENARIO, options)
+        Server::new(SCENARIO, options)
     }
 
     /// Serves a scenario on free ports.
-    pub(crate) fn of(scenario: &str, options: &str) -> Server {
+    pub(crate) fn new(scenario: &str, options: &str) -> Server {
         let folder = Folder::empty().file("live.toml", scenario);
         let command = folder.edgelag(&format!("serve live.toml --address 127.0.0.1:0 {options}"));
         let mut child = command.start();

@@ -117,7 +117,7 @@ struct Explanation {
 impl Explanation {
     /// Explains the read that begins at this time. It is stale, and served in FRA.
     #[track_caller]
-    fn of(folder: &Folder, read: u64) -> Explanation {
+    fn new(folder: &Folder, read: u64) -> Explanation {
         let command = format!("why hand.toml --location SIN --at {read}ns");
         folder.edgelag(&command).run().exits(0);
         let page = folder.text("results/hand/report.html");
@@ -182,7 +182,7 @@ fn a_redirected_read_is_explained() {
     let back = instant(read + 100 * MILLISECOND);
     let next = instant(read + 4 * SECOND);
 
-    let explanation = Explanation::of(&folder, read);
+    let explanation = Explanation::new(&folder, read);
     explanation.says(&format!(
         "The edge cache in FRA stored version 0 at {since}, valid until {until}."
     ));
@@ -222,7 +222,7 @@ fn a_hedged_read_is_explained() {
     let came = instant(read + 250 * MILLISECOND);
     let back = instant(read + 300 * MILLISECOND);
 
-    let explanation = Explanation::of(&folder, read);
+    let explanation = Explanation::new(&folder, read);
     explanation.says(&format!(
         "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. It \
          arrived at {came} and was answered first."

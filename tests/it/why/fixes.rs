@@ -12,7 +12,7 @@ pub(crate) struct Fixes {
 
 impl Fixes {
     #[track_caller]
-    fn of(text: &str) -> Fixes {
+    fn new(text: &str) -> Fixes {
         Fixes::with_options(text, "--trials 8")
     }
 
@@ -232,7 +232,7 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
     let caches = indoc! {"
         cache.upper = { ttl = '60s', at = ['IAD'] }
         cache.edge = { ttl = '1h', purge.by = 'key' }"};
-    let fixes = Fixes::of(&scenario(&OneCity {
+    let fixes = Fixes::new(&scenario(&OneCity {
         duration: "6h",
         keys: 20,
         caches,
@@ -315,7 +315,7 @@ fn a_ttl_is_solved_for_the_threshold_that_fails() {
 }
 
 fn fixes_for_goal(preset: &str, duration: &str, goal: &str) -> Fixes {
-    Fixes::of(&formatdoc! {"
+    Fixes::new(&formatdoc! {"
         extends = 'cards/{preset}.toml'
         duration = '{duration}'
         locations.edges = ['IAD', 'FRA']
@@ -367,13 +367,13 @@ fn a_fix_without_an_effect_comes_last() {
         "[client.readers]\nat = ['FRA']",
     );
 
-    let fixes = Fixes::of(&text);
+    let fixes = Fixes::new(&text);
     assert_eq!(fixes.names().last(), Some(&"write-through"));
     assert_eq!(fixes.get("write-through")["is_best"], false);
 }
 
 fn fixes_of_preset(name: &str, more: &str) -> Fixes {
-    Fixes::of(&formatdoc! {"
+    Fixes::new(&formatdoc! {"
         extends = 'cards/{name}.toml'
         duration = '2min'
         locations.edges = ['IAD', 'FRA']
@@ -424,7 +424,7 @@ fn one_ttl_governs_both_tiers_of_a_service() {
 #[test]
 #[ignore = "slow"]
 fn no_read_is_stale_if_it_bypasses_the_caches() {
-    let fixes = Fixes::of(indoc! {"
+    let fixes = Fixes::new(indoc! {"
         extends = 'cards/vercel-blob.toml'
         duration = '20s'
         namespace.kv.keys.count = 5
@@ -440,7 +440,7 @@ fn a_fix_that_conflicts_with_the_scenario_is_named() {
     let policy = "primary-backup = { primary = 'IAD', lag.constant = '2s' }";
     let text = backups("sessions.users = 10").replace(policy, "quorum = { r = 1, w = 1 }");
 
-    let fixes = Fixes::of(&text);
+    let fixes = Fixes::new(&text);
     assert_eq!(
         fixes.json["rejected_fixes"][0]["name"],
         "session token that waits"
@@ -493,26 +493,26 @@ fn fed(source: &str) -> String {
 #[ignore = "slow"]
 fn each_weakness_of_purges_has_its_fix() {
     let soft = "cache.edge = { ttl = '1d', stale_while_revalidate = '1d', purge.soft = true }";
-    Fixes::of(&(without_delays(soft) + WRITER)).assert_helps("hard purges");
+    Fixes::new(&(without_delays(soft) + WRITER)).assert_helps("hard purges");
 
     let purged = without_delays("cache.edge = { ttl = '1d', purge = {} }");
     let slow_answers = purged.replace(
         "network.rtt.constant = '0s'",
         "network = { rtt.constant = '0s', legs.response.exponential.mean = '200ms' }",
     );
-    Fixes::of(&(slow_answers + WRITER)).assert_helps("purges cancel fetches");
+    Fixes::new(&(slow_answers + WRITER)).assert_helps("purges cancel fetches");
 
     let batched = without_delays("cache.edge = { ttl = '1d', purge.batch = '6s' }");
-    Fixes::of(&(batched + WRITER)).assert_helps("send purges every 600 ms");
+    Fixes::new(&(batched + WRITER)).assert_helps("send purges every 600 ms");
 }
 
 #[test]
 #[ignore = "slow"]
 fn each_weakness_of_a_stream_of_changes_has_its_fix() {
-    Fixes::of(&fed("batch = '6s'")).assert_helps("send changes every 600 ms");
+    Fixes::new(&fed("batch = '6s'")).assert_helps("send changes every 600 ms");
 
     let overtaking = fed("lag.exponential.mean = '3s', unordered = true, overwrites = true");
-    let fixes = Fixes::of(&overtaking);
+    let fixes = Fixes::new(&overtaking);
     assert!(fixes.remaining("compare versions", "stale_rate") < 0.9);
 }
 
@@ -568,7 +568,7 @@ fn the_library_tests_fixes_as_the_command_does() {
     let diagnosis = edgelag::why(&text, &WhyQuery::default(), &options).unwrap();
 
     let json: Value = serde_json::from_str(diagnosis.json()).unwrap();
-    assert_eq!(json["fixes"], Fixes::of(&text).json["fixes"]);
+    assert_eq!(json["fixes"], Fixes::new(&text).json["fixes"]);
     assert_eq!(json["fixes"][0]["name"], diagnosis.best().unwrap().name);
 
     let query = WhyQuery {

@@ -120,7 +120,7 @@ fn locations(most_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 
     })
 }
 
-/// The features of a law, without the groups that one scenario omits.
+/// The features of a property, without the groups that one scenario omits.
 fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u32>> + use<> {
     let allowed = scenarios.features.clone();
     let omits_groups = scenarios.omits_groups;
@@ -154,7 +154,7 @@ impl Context {
         self.percent(feature) > 0
     }
 
-    /// The settings of a feature, as often as the law wants it.
+    /// The settings of a feature, as often as the property wants it.
     pub(super) fn feature(&self, feature: Feature, part: Part) -> Part {
         match self.percent(feature) {
             0 => nothing(),

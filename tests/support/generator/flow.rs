@@ -13,7 +13,7 @@ struct Key {
 }
 
 impl Key {
-    const fn of(namespace: &'static str) -> Key {
+    const fn new(namespace: &'static str) -> Key {
         Key {
             written_to: namespace,
             read_from: namespace,
@@ -24,7 +24,7 @@ impl Key {
     fn named(name: &'static str) -> Key {
         Key {
             name: Some(name),
-            ..Key::of("kv")
+            ..Key::new("kv")
         }
     }
 
@@ -48,15 +48,15 @@ impl Key {
 pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> Part {
     let copied = Key {
         read_from: "copy",
-        ..Key::of("kv")
+        ..Key::new("kv")
     };
     let pairs = [
-        [Key::of("kv"), Key::of("kv")],
+        [Key::new("kv"), Key::new("kv")],
         [Key::named("file"), Key::named("page")],
         [Key::named("file"), Key::named("page")],
-        [Key::of("kv"), Key::of("other")],
-        [Key::of("other"), Key::of("kv")],
-        [copied, Key::of("kv")],
+        [Key::new("kv"), Key::new("other")],
+        [Key::new("other"), Key::new("kv")],
+        [copied, Key::new("kv")],
     ];
 
     let both = one_of(pairs.map(|[first, second]| {

@@ -1,4 +1,4 @@
-//! Random replication policies. A law lists those for which it holds.
+//! Random replication policies. A property lists those for which it holds.
 
 use super::context::FOREVER;
 use super::part::{Part, all, array, computed, fields, instead, maybe, number, one_of, set, table};
@@ -111,7 +111,7 @@ pub fn quorum_with_anti_entropy(context: &Context) -> Part {
     )
 }
 
-/// A quorum with these `sizes` and any options that the law allows.
+/// A quorum with these `sizes` and any options that the property allows.
 pub fn quorum_of(context: &Context, sizes: Part) -> Part {
     let coordinator = one_of(["nearest".into(), "local".into(), set("at", context.city())]);
     let some_replicas = all([
@@ -441,7 +441,8 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> Part {
     set("replication.consensus", settings)
 }
 
-/// The leader at this position among the replicas, and perhaps a witness or an arbiter, and a learner.
+/// The leader at this position among the replicas, and perhaps a witness or an arbiter, and a
+/// learner.
 fn members(context: &Context, leader: usize) -> Part {
     let mut others = context.replicas.clone();
     let mut members = vec![set("leader", others.remove(leader))];

@@ -1,14 +1,15 @@
-//! Checks a law on generated scenarios, and shrinks the first one in which it fails.
+//! Checks a property on generated scenarios, and shrinks the first one in which it fails.
 //!
 //! Each run of the tests draws the same scenarios, and writes no files. These variables change it:
 //!
 //! | variable | meaning | default |
 //! |---|---|---|
 //! | `PROPTEST_RNG_SEED` | a number that selects other scenarios | 0 |
-//! | `PROPTEST_CASES` | valid scenarios for each law | set by the law |
+//! | `PROPTEST_CASES` | valid scenarios for each property | set by the property |
 //! | `PROPTEST_MAX_SHRINK_TIME` | milliseconds to shrink a failure | 60,000 |
 //!
-//! With fewer cases than its own, a law may fail because it has seen too few stale reads or faults.
+//! With fewer cases than its own, a property may fail because it has seen too few stale reads or
+//! faults.
 
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe};
@@ -26,15 +27,15 @@ use super::Sample;
 pub(super) fn check(
     samples: &impl Strategy<Value = Sample>,
     cases: usize,
-    law: &mut dyn FnMut(&Sample),
+    property: &mut dyn FnMut(&Sample),
 ) -> usize {
-    let law = RefCell::new(law);
+    let property = RefCell::new(property);
     let mut runner = TestRunner::new(config(cases as u32));
     let result = runner.run(samples, |sample| {
         let sample = sample
             .repaired()
             .map_err(|refusal| TestCaseError::reject(refusal.message))?;
-        law.borrow_mut()(&sample);
+        property.borrow_mut()(&sample);
         Ok(())
     });
 
@@ -46,8 +47,8 @@ pub(super) fn check(
                 panic!("shrinking ended on an invalid scenario: {reason}");
             };
             // proptest hides the location of the failed assertion. Failing once more prints it.
-            let _ = panic::catch_unwind(AssertUnwindSafe(|| law.borrow_mut()(&sample)));
-            panic!("the law fails in this scenario:\n\n{sample:?}\n{reason}");
+            let _ = panic::catch_unwind(AssertUnwindSafe(|| property.borrow_mut()(&sample)));
+            panic!("the property fails in this scenario:\n\n{sample:?}\n{reason}");
         }
     }
 }

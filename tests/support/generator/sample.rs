@@ -1,4 +1,4 @@
-//! One generated scenario, and the variations of it that laws compare.
+//! One generated scenario, and the variations of it that properties compare.
 
 use std::cell::OnceCell;
 use std::fmt;
@@ -27,7 +27,7 @@ pub(super) struct Refusal {
     keys: Vec<String>,
 }
 
-/// A scenario that a law is checked on. Keys are dotted, as in `namespace.kv.cache.edge`.
+/// A scenario that a property is checked on. Keys are dotted, as in `namespace.kv.cache.edge`.
 pub struct Sample {
     settings: Settings,
     /// The content of the trace that clients may replay.
@@ -124,7 +124,7 @@ impl Sample {
     }
 }
 
-/// Whether reaching the steady state would take a law far longer than its trial.
+/// Whether reaching the steady state would take a property far longer than its trial.
 fn settles_slowly(case: &Case) -> bool {
     const MAX_DURATIONS: u64 = 5;
 
@@ -216,7 +216,7 @@ impl Sample {
         100 * self.locations("locations.edges").len() as u64
     }
 
-    /// An arbitrary choice of a law. It follows from the seed, so that the printed scenario
+    /// An arbitrary choice of a property. It follows from the seed, so that the printed scenario
     /// determines it.
     pub fn pick<T: Copy>(&self, alternatives: &[T]) -> T {
         alternatives[self.number("seed") as usize % alternatives.len()]

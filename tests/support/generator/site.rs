@@ -6,7 +6,7 @@ use super::part::{Part, all, fields, instead, maybe, one_of, set};
 use super::{Clock, Context, Feature};
 
 pub(super) fn sites(context: &Context) -> Part {
-    // The group "replicas" also has the replicas of namespaces that a law adds.
+    // The group "replicas" also has the replicas of namespaces that a property adds.
     let mut replicas = Part::from(context.replicas.clone());
     let mut edges = Part::from("edges");
     if context.allows(Feature::Rarities) {

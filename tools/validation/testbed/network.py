@@ -41,7 +41,7 @@ class Network:
         # Later links override earlier ones, and all override `network.legs`.
         self.links = []
         for table in reversed([{"legs": network.get("legs", {})}, *network.get("link", [])]):
-            samplers = {leg: sampler(law) for leg, law in table["legs"].items()}
+            samplers = {leg: sampler(distribution) for leg, distribution in table["legs"].items()}
             self.links.append(Link(table, samplers))
 
         self.faults = [LinkFault(fault) for fault in faults_of(scenario)]

@@ -1,4 +1,4 @@
-"""Two curves of t-visibility that follow the same law differ by random errors alone."""
+"""Two curves of t-visibility that follow the same distribution differ by random errors alone."""
 
 import random
 import statistics
@@ -43,7 +43,7 @@ class Visibility(unittest.TestCase):
                 found = list(samples(dice, measured))
                 yield from comparison.visibility_row(expected, found)
 
-    def test_the_same_law(self):
+    def test_the_same_distribution(self):
         # 15,000 reads in 15 parts: a share of 80 % has an error of sqrt(0.8 * 0.2 / 1000), a
         # difference sqrt(2) times that.
         rows = list(self.rows(0.8))
@@ -54,5 +54,5 @@ class Visibility(unittest.TestCase):
         self.assertAlmostEqual(difference, 0.0179, delta=0.0018)
         self.assertTrue(all(row.agrees for row in rows))
 
-    def test_another_law(self):
+    def test_another_distribution(self):
         self.assertFalse(any(row.agrees for row in self.rows(0.85)))

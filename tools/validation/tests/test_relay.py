@@ -1,4 +1,4 @@
-"""The relay delays messages by the law of their link, and keeps their order."""
+"""The relay delays messages by the distribution of their link, and keeps their order."""
 
 import asyncio
 import math
@@ -78,7 +78,7 @@ async def through_relay(processes, send):
 
 
 def distance(values, cdf):
-    """The largest distance between the distribution of the values and a law.
+    """The largest distance between the distribution of the values and a distribution.
 
     This is the statistic of Kolmogorov and Smirnov.
     """
@@ -98,7 +98,7 @@ class RelayTest(unittest.TestCase):
             with precise_timers(), Processes(pathlib.Path(scenario.name)) as processes:
                 return clock.run(through_relay(processes, send))
 
-    def test_delays_follow_the_law(self):
+    def test_delays_follow_the_distribution(self):
         results, was_disturbed = self.measure(delays_one_by_one)
         delays = [delay for delays in results for delay in delays]
         found = distance(delays, lambda delay: 1 - math.exp(-max(delay - 0.02, 0) / 0.03))

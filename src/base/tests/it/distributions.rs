@@ -4,7 +4,7 @@ use edgelag_base::dist::{
     Dist, DistSpec, QuantileSpec, WeightedSpec, standard_exponential, standard_normal,
 };
 use edgelag_base::math::erfc;
-use edgelag_base::{Probability, RngStream, Span};
+use edgelag_base::{Duration, Probability, RngStream};
 
 /// χ² over the values of `share`, the distribution function, in 1,000 equal parts. Its mean is 999
 /// and its standard deviation 44.7; five of them are allowed. Then the test of Kolmogorov and
@@ -45,10 +45,10 @@ fn normal(z: f64) -> f64 {
 }
 
 /// Compares a distribution of times with its distribution function, whose unit is [`units`].
-fn times_follow(spec: DistSpec<Span>, share: impl Fn(f64) -> f64) {
+fn times_follow(spec: DistSpec<Duration>, share: impl Fn(f64) -> f64) {
     let name = format!("{spec:?}");
     let dist = Dist::new(spec).unwrap();
-    let mut rng = RngStream::of_trial(2, 0).named(&name).rng();
+    let mut rng = RngStream::for_trial(2, 0).named(&name).rng();
     let unit = units(1.0).as_nanos() as f64;
     follows(&name, share, || {
         dist.sample(&mut rng).as_nanos() as f64 / unit
@@ -56,15 +56,15 @@ fn times_follow(spec: DistSpec<Span>, share: impl Fn(f64) -> f64) {
 }
 
 /// Long times, so that rounding to whole nanoseconds does not matter.
-fn units(count: f64) -> Span {
-    Span::from_nanos_f64(count * 1e12)
+fn units(count: f64) -> Duration {
+    Duration::from_nanos_f64(count * 1e12)
 }
 
 /// The distribution functions are those of any textbook, with the standard library's mathematics.
 #[test]
 #[ignore = "slow"]
 fn draws_follow_their_distribution() {
-    let mut rng = RngStream::of_trial(2, 0).rng();
+    let mut rng = RngStream::for_trial(2, 0).rng();
     follows(
         "exponential",
         |x| -(-x).exp_m1(),
@@ -144,7 +144,7 @@ fn draws_of_combined_distributions_follow_them() {
         value,
     };
     let quantiles = DistSpec::Quantiles(vec![
-        point(0.0, Span::ZERO),
+        point(0.0, Duration::ZERO),
         point(0.8, one),
         point(1.0, three),
     ]);

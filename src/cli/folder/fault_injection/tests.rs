@@ -43,7 +43,7 @@ impl FaultInjector {
         disk
     }
 
-    pub(in crate::folder) fn of_this_thread() -> FaultInjector {
+    pub(in crate::folder) fn for_this_thread() -> FaultInjector {
         DISK.with_borrow(FaultInjector::clone)
     }
 

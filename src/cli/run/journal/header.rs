@@ -142,10 +142,10 @@ impl PlannedCase {
 
 impl StoredText {
     /// Stores a scenario that has been loaded, and so has opened its files.
-    pub(crate) fn of(source: &Source, read_on: ReadOn) -> Result<StoredText, CliError> {
+    pub(crate) fn new(source: &Source, read_on: ReadOn) -> Result<StoredText, CliError> {
         let mut files = Vec::new();
         for file in source.opened_files() {
-            let content = StoredContent::of(&file, read_on);
+            let content = StoredContent::new(&file, read_on);
             files.push(StoredFile {
                 content: content.map_err(|error| file.read_error(&error))?,
                 path: file.path.display().to_string(),
@@ -177,7 +177,7 @@ impl StoredText {
 }
 
 impl StoredContent {
-    fn of(file: &InputFile, read_on: ReadOn) -> std::io::Result<StoredContent> {
+    fn new(file: &InputFile, read_on: ReadOn) -> std::io::Result<StoredContent> {
         let copy = if read_on == ReadOn::OtherMachines || is_scenario_file(&file.name) {
             file.content.read_if_within_limit()?
         } else {
@@ -236,7 +236,7 @@ pub(crate) struct TrialIndex {
 }
 
 impl TrialIndex {
-    pub(crate) fn of(header: &JournalHeader) -> TrialIndex {
+    pub(crate) fn new(header: &JournalHeader) -> TrialIndex {
         let mut case_with_id = BTreeMap::new();
         let mut earlier_trials = Vec::new();
         let mut trials = 0;

@@ -66,7 +66,7 @@ impl Journal {
         Ok(Journal {
             folder: folder.clone(),
             file: Mutex::new(file),
-            index: TrialIndex::of(&header),
+            index: TrialIndex::new(&header),
             header,
             offsets: BTreeMap::new(),
             end: entry.len() as u64,
@@ -101,7 +101,7 @@ impl Journal {
             return Ok(OpenedJournal::Invalid);
         };
 
-        let index = TrialIndex::of(&header);
+        let index = TrialIndex::new(&header);
         let mut offsets = BTreeMap::new();
         let mut end = first.end();
         while let Some(entry) = reader.next_entry()? {
@@ -147,7 +147,7 @@ impl Journal {
     /// Turns to a step of the search. The file keeps the header of the first one.
     pub(super) fn set_cases(&mut self, step: &Scenario) {
         self.header.set_cases(step);
-        self.index = TrialIndex::of(&self.header);
+        self.index = TrialIndex::new(&self.header);
     }
 
     /// The saved trials of the current cases.

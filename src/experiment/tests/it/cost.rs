@@ -223,7 +223,7 @@ fn the_interval_follows_from_the_costs_of_trials() {
 /// Cost never decreases with usage, included usage is free, and cost has no jumps.
 #[test]
 fn cost_increases_with_usage() {
-    let mut rng = RngStream::of_trial(6, 0).named("tariffs").rng();
+    let mut rng = RngStream::for_trial(6, 0).named("tariffs").rng();
     for index in 0..300 {
         let included: u64 = rng.random_range(0..5_000_000);
         let first: f64 = rng.random_range(0.0..9.0);

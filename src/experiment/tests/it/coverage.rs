@@ -143,7 +143,7 @@ fn intervals_of_differences_contain_the_true_value() {
 
         for (intervals, (namespace, metric, stat, truth)) in found.iter_mut().zip(wanted) {
             let row = comparison.rows.iter().find(|row| {
-                *row.a.scope() == Scope::of_namespace(namespace)
+                *row.a.scope() == Scope::for_namespace(namespace)
                     && row.a.measure() == measure("read", metric, stat)
             });
             intervals.add(row.expect("it was measured"), truth);

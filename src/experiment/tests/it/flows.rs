@@ -21,10 +21,10 @@ struct Run {
 
 impl Run {
     #[track_caller]
-    fn of(text: &str) -> Run {
+    fn new(text: &str) -> Run {
         let scenario = lab::load(text);
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-        let results = Results::of(&outcomes);
+        let results = Results::new(&outcomes);
         drop(outcomes);
         Run { scenario, results }
     }
@@ -41,7 +41,7 @@ impl Run {
 
 #[track_caller]
 pub(crate) fn check(goal: &str, text: &str) -> Check {
-    let mut run = Run::of(&format!("require = ['{goal}']\n{text}"));
+    let mut run = Run::new(&format!("require = ['{goal}']\n{text}"));
     run.results.assessments.remove(0).checks.remove(0)
 }
 
@@ -56,7 +56,7 @@ fn by_cause(cause: Break) -> Figure {
 /// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
 #[test]
 fn unbroken_flows_have_a_time_and_retries() {
-    let run = Run::of(SIGNUP);
+    let run = Run::new(SIGNUP);
     let most_retries = Figure::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
 
     assert_eq!(run.number(Figure::FlowFailures), 0.0);
@@ -69,9 +69,9 @@ fn unbroken_flows_have_a_time_and_retries() {
 /// The last attempt is after 2.2 s, so all flows from `a` break, although they read at `b`.
 #[test]
 fn broken_flows_count_by_cause_and_where_their_users_are() {
-    let run = Run::of(&with_two_retries());
+    let run = Run::new(&with_two_retries());
     let at =
-        |city: &str| Selection::of(Figure::FlowFailures).in_cities(Cities::One(city.to_owned()));
+        |city: &str| Selection::new(Figure::FlowFailures).in_cities(Cities::One(city.to_owned()));
 
     assert_eq!(run.number(Figure::FlowFailures), 0.5);
     assert_eq!(run.number(by_cause(Break::ReadYourWrites)), 0.5);
@@ -97,7 +97,7 @@ fn flows_that_all_break_meet_no_goal_for_their_time() {
 #[test]
 fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
-        let broken = Run::of(text).get(Figure::FlowFailures).unwrap().estimate;
+        let broken = Run::new(text).get(Figure::FlowFailures).unwrap().estimate;
         assert_eq!(broken.value, 0.0);
         let (_, bound) = broken.interval.unwrap();
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
@@ -123,9 +123,9 @@ fn other_writes_are_no_changes() {
         arrivals.poisson = '1/s'
         mix.write = 1
     "};
-    let run = Run::of(&format!("{CACHED_SITE}{editors}"));
+    let run = Run::new(&format!("{CACHED_SITE}{editors}"));
 
-    let visitors = Scope::of_flow("visitors");
+    let visitors = Scope::for_flow("visitors");
     let changes = run
         .results
         .summary
@@ -153,7 +153,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     let untested = Missing::Untested(Lack::Changes);
 
     for text in [never.clone(), format!("{never}{own}")] {
-        assert_eq!(Run::of(&text).get(Figure::FlowFailures), Err(untested));
+        assert_eq!(Run::new(&text).get(Figure::FlowFailures), Err(untested));
         for goal in ["flow_failures == 0", "flow_failures < 99%"] {
             assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
         }
@@ -192,10 +192,10 @@ fn flows_that_cannot_break_are_not_shown_as_good() {
 
 #[test]
 fn a_deployment_counts_only_if_it_is_named_or_breaks() {
-    let run = Run::of(CACHED_SITE);
+    let run = Run::new(CACHED_SITE);
     assert_eq!(run.number(Figure::FLOW_P99), 0.0);
     assert_near(
-        run.number(Selection::of(Figure::FLOW_P99).of_flow("deploy")),
+        run.number(Selection::new(Figure::FLOW_P99).of_flow("deploy")),
         5.0,
     );
 
@@ -209,7 +209,7 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         start = '0s'
         for = '600s'
     "};
-    let broken = Run::of(&format!("{cut_off}{fault}"))
+    let broken = Run::new(&format!("{cut_off}{fault}"))
         .get(Figure::FlowFailures)
         .unwrap();
 
@@ -239,8 +239,8 @@ what.site-down.at = "b"
 start = "40s"
 for = "20s"
 "#;
-    let run = Run::of(text);
-    let in_period = |period| run.number(Selection::of(Figure::FlowFailures).in_period(period));
+    let run = Run::new(text);
+    let in_period = |period| run.number(Selection::new(Figure::FlowFailures).in_period(period));
 
     assert_eq!(run.number(Figure::FlowFailures), 1.0);
     assert_eq!(run.number(by_cause(Break::Error)), 1.0);

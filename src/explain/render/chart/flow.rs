@@ -1,7 +1,7 @@
 //! The chart of one broken flow: the writes of its keys, the way of the old value to the step that
 //! got it, and the steps of the user.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_experiment::fault_label;
 use edgelag_model::case::Break;
 use edgelag_model::workload::OpKind;
@@ -90,7 +90,7 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
         };
 
         let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
-        if is_kept && context.keep() > Span::ZERO {
+        if is_kept && context.keep() > Duration::ZERO {
             // For a while the store has both values, so each gets a lane.
             sheet.begin_lane(format!("{lane} (old)"));
             add_kept_value(sheet, &key, write.committed, context.keep());
@@ -113,7 +113,7 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
 }
 
 /// An old value that the store keeps for some time after it is replaced.
-fn add_kept_value(sheet: &mut Sheet, key: &str, replaced: Time, keep: Span) {
+fn add_kept_value(sheet: &mut Sheet, key: &str, replaced: Time, keep: Duration) {
     let gone = replaced + keep;
     sheet.period(Time::MIN..gone, Tone::Old, "old value");
 
@@ -134,7 +134,7 @@ fn commit_in_words(
     }
     if let Some(first) = first_commit {
         return match write.committed.since(first) {
-            Span::ZERO => format!("Right after that, it gives {key} a new value."),
+            Duration::ZERO => format!("Right after that, it gives {key} a new value."),
             later => format!(
                 "The same change gives {key} a new value {} later.",
                 duration(later)
@@ -157,7 +157,7 @@ fn add_way_of_old_value(
     step: &StepFacts,
     stale: &ReadHistory,
 ) {
-    let read = ReadContext::of(context.case, stale);
+    let read = ReadContext::new(context.case, stale);
     let caches = Cache::on_the_way(&read);
     let key = context.has_two_keys().then(|| context.key(step.step));
     let mut draft = Draft::new(read, key, sheet);
@@ -236,11 +236,12 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
     }
 }
 
-/// Whether an attempt asks for an old version that the store has kept for a while, and then dropped.
-/// Such a version has a name of its own, like a script with a hash, so the user gets no other one.
+/// Whether an attempt asks for an old version that the store has kept for a while, and then
+/// dropped. Such a version has a name of its own, like a script with a hash, so the user gets no
+/// other one.
 fn finds_version_gone(context: &FlowContext, step: usize, attempt: &Record) -> bool {
     context.cause() == Break::TooNew
-        && context.keep() > Span::ZERO
+        && context.keep() > Duration::ZERO
         && step == context.facts.last.step
         && tone_of(context, step, attempt) == Tone::New
 }
@@ -256,7 +257,7 @@ fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
         Tone::New => ("new value", next),
     };
     // An answer can take no time.
-    let end = end.max(attempt.begun + Span::from_nanos(1));
+    let end = end.max(attempt.begun + Duration::from_nanos(1));
     sheet.period(attempt.begun..end, tone, label);
 }
 

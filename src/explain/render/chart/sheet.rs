@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_model::case::Figure;
 use edgelag_report::charts::Tone;
 use edgelag_report::charts::story::{Lane, Period, Step, Story};
@@ -81,7 +81,7 @@ impl Sheet {
         let length = self.last.since(self.first);
         // Lanes reach a little beyond the story, also if all of it happens at one instant.
         let margin = match length {
-            Span::ZERO => 2.0,
+            Duration::ZERO => 2.0,
             length => length.as_secs_f64() / 10.0,
         };
         let shown = -margin..length.as_secs_f64() + margin;
@@ -126,6 +126,6 @@ impl Sheet {
 }
 
 /// With the digits of the answer, and never broken across lines.
-pub(super) fn duration(span: Span) -> String {
+pub(super) fn duration(span: Duration) -> String {
     amount(Figure::MAX_STALENESS, span.as_secs_f64()).replace(' ', "\u{a0}")
 }

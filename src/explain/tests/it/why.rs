@@ -16,8 +16,8 @@ fn a_run_explains_a_stale_read_under_any_policy() {
     let mut explained = 0;
     with_outages_and_caches().check(150, |sample| {
         let outcomes = sample.run(1);
-        let operations = Results::of(&outcomes).operations(sample.scenario());
-        let stale_key = StaleKey::of(&outcomes[0]);
+        let operations = Results::new(&outcomes).operations(sample.scenario());
+        let stale_key = StaleKey::new(&outcomes[0]);
         let Some(read) = stale_key.and_then(|key| key.explain(sample.scenario(), operations))
         else {
             return;

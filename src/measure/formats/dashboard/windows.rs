@@ -1,5 +1,5 @@
-//! The rows of a dashboard: windows of time, instances, or both. A calibration averages their values,
-//! and a validation compares each. Rates add up over the instances.
+//! The rows of a dashboard: windows of time, instances, or both. A calibration averages their
+//! values, and a validation compares each. Rates add up over the instances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -138,7 +138,7 @@ impl Windows {
     }
 
     fn add_traffic(&self, measured: &mut Measured) -> Result<(), Defect> {
-        let mut traffic = Traffic::of_rates();
+        let mut traffic = Traffic::for_rates();
         for (group, windows) in &self.by_group {
             let rates: Vec<f64> = sums_by_date(windows, Window::traffic)?
                 .into_values()
@@ -229,7 +229,7 @@ fn add_each(
             measured.observations.push(Observation {
                 operation: group.operation.simulated().name(),
                 row: row.clone(),
-                ..Observation::of_reads(metric, place, share_estimate(share, count))
+                ..Observation::for_reads(metric, place, share_estimate(share, count))
             });
         }
         measured
@@ -249,7 +249,7 @@ fn add_each(
         let estimate = plain_estimate(rate, seconds.map(|seconds| rate * seconds));
         measured.observations.push(Observation {
             row: (origin_requests.len() > 1).then(|| excerpt(date)),
-            ..Observation::of_reads(MetricName::OriginRequests, place, estimate)
+            ..Observation::for_reads(MetricName::OriginRequests, place, estimate)
         });
     }
     Ok(())
@@ -265,7 +265,7 @@ fn times(values: &BTreeMap<Measure, f64>, count: Option<f64>) -> Option<Distribu
             ));
         }
     }
-    Distribution::of_percentiles(percentiles, values.get(&Measure::Mean).copied(), count)
+    Distribution::for_percentiles(percentiles, values.get(&Measure::Mean).copied(), count)
 }
 
 #[derive(Default)]

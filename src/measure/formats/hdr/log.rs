@@ -95,7 +95,7 @@ fn read(input: &Input) -> Reading {
         measured.add_times(
             TimeKind::Unknown,
             group,
-            Distribution::of_frequencies(samples),
+            Distribution::for_frequencies(samples),
         );
     }
     measured.traffic = Some(traffic);
@@ -112,7 +112,7 @@ fn remove_warm_up(intervals: &mut Vec<Interval>, measured: &mut Measured) {
     let mut medians = Vec::new();
     for together in by_start(intervals) {
         let samples = together.iter().flat_map(|one| one.samples.iter().copied());
-        let times = Distribution::of_frequencies(samples.collect());
+        let times = Distribution::for_frequencies(samples.collect());
         starts.push(together[0].start);
         medians.push(times.map(|times| times.median()));
     }

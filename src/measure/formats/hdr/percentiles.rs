@@ -57,7 +57,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     for row in &mut table.rows {
         row.value *= unit;
     }
-    let times = Distribution::of_cumulative(&table.rows, table.mean.map(|mean| mean * unit));
+    let times = Distribution::for_cumulative(&table.rows, table.mean.map(|mean| mean * unit));
     measured.add_times(TimeKind::Unknown, Group::anywhere(Operation::Any), times);
 
     measured.note(

@@ -225,7 +225,7 @@ impl DataPoint {
             .text(&["cache", "cache.status", "cache_status"]);
         Ok(Histogram {
             group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
-            outcome: status.map(Outcome::of_status),
+            outcome: status.map(Outcome::from_status),
             cache: cache.and_then(CacheStatus::named),
             buckets,
             sum: self.sum.map(|sum| sum * unit).filter(|sum| sum.is_finite()),

@@ -141,7 +141,7 @@ impl WrittenSpan {
             .status
             .code
             .is_some_and(|code| code.is(2, "STATUS_CODE_ERROR"));
-        let outcome = match self.attributes.status().map(Outcome::of_status) {
+        let outcome = match self.attributes.status().map(Outcome::from_status) {
             Some(Outcome::ClientError) => Outcome::ClientError,
             _ if has_failed => Outcome::Failed,
             outcome => outcome.unwrap_or(Outcome::Answered),
@@ -210,7 +210,7 @@ fn add_service_times(spans: &Spans, measured: &mut Measured) {
         ));
     }
     for (operation, times) in by_operation {
-        let times = Distribution::of_samples(times);
+        let times = Distribution::from_samples(times);
         measured.add_times(TimeKind::Service, Group::anywhere(operation), times);
     }
 }
@@ -238,7 +238,7 @@ fn add_round_trips(spans: &Spans, measured: &mut Measured) {
 
     for (ends, differences) in differences {
         let least = differences.iter().copied().fold(f64::INFINITY, f64::min);
-        let times = Distribution::of_summary(least, least, Some(differences.len() as f64));
+        let times = Distribution::for_summary(least, least, Some(differences.len() as f64));
         measured.add_round_trips(ends, Some(times));
     }
 }

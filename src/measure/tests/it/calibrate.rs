@@ -12,7 +12,7 @@ use indoc::formatdoc;
 
 use edgelag_measure::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
 use edgelag_test_support::lab::load_with_file;
-use edgelag_test_support::measured_law::{log, samples};
+use edgelag_test_support::measured_times::{log, samples};
 
 fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
     let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration)?;

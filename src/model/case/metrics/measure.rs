@@ -28,19 +28,19 @@ impl Measure {
     /// The share of the requests to edge caches that were answered from an entry.
     pub const HIT_RATIO: Measure = Measure::rate(OpKind::Read, MetricName::HitRatio);
     /// The share of the time that the servers of a location were busy.
-    pub const UTILIZATION: Measure = Measure::of_all_ops(MetricName::Utilization, Stat::Rate);
+    pub const UTILIZATION: Measure = Measure::for_all_ops(MetricName::Utilization, Stat::Rate);
     /// The utilization of the servers in their busiest period.
     pub const PEAK_UTILIZATION: Measure = Measure::UTILIZATION.with_stat(Stat::Max);
     /// The share of operations that still fail long after the last incident.
-    pub const FAILED_AFTER: Measure = Measure::of_all_ops(MetricName::FailedAfter, Stat::Rate);
+    pub const FAILED_AFTER: Measure = Measure::for_all_ops(MetricName::FailedAfter, Stat::Rate);
     /// The share of flows that broke, whatever the cause.
-    pub const FLOW_FAILURES: Measure = Measure::of_all_ops(MetricName::FlowFailures, Stat::Rate);
+    pub const FLOW_FAILURES: Measure = Measure::for_all_ops(MetricName::FlowFailures, Stat::Rate);
     /// The mean number of retries of a flow.
-    pub const FLOW_RETRIES: Measure = Measure::of_all_ops(MetricName::FlowRetries, Stat::Mean);
+    pub const FLOW_RETRIES: Measure = Measure::for_all_ops(MetricName::FlowRetries, Stat::Mean);
     /// The changes per second that put a flow to the test.
-    pub const FLOW_CHANGES: Measure = Measure::of_all_ops(MetricName::FlowChanges, Stat::Rate);
+    pub const FLOW_CHANGES: Measure = Measure::for_all_ops(MetricName::FlowChanges, Stat::Rate);
     /// The whole bill of a month.
-    pub const MONTHLY_COST: Measure = Measure::of_all_ops(MetricName::Cost, Stat::PerMonth);
+    pub const MONTHLY_COST: Measure = Measure::for_all_ops(MetricName::Cost, Stat::PerMonth);
 
     /// A statistic of a metric for one kind of operation.
     pub const fn new(op: OpKind, metric: MetricName, stat: Stat) -> Measure {
@@ -52,7 +52,7 @@ impl Measure {
     }
 
     /// A statistic of a metric that belongs to no single kind of operation.
-    pub const fn of_all_ops(metric: MetricName, stat: Stat) -> Measure {
+    pub const fn for_all_ops(metric: MetricName, stat: Stat) -> Measure {
         Measure {
             op: OpLabel::All,
             metric,

@@ -4,12 +4,12 @@
 //! none of which changes what happens to a simulated key:
 //!
 //! - **Keys.** The ranks are cut into *strata*. One key is drawn from each, and counts for all.
-//! - **Time.** The duration is cut into periods. One *stretch* of each is measured, and counts for
+//! - **Time.** The duration is cut into periods. One *sampling window* of each is measured, and counts for
 //!   the whole period.
 //! - **Hot reads.** Reads of popular keys that would change nothing are *thinned*: they arrive n
 //!   times less often, and count n times.
 //!
-//! Keys that hardly ever change get more than their share of stretches with a write; see
+//! Keys that hardly ever change get more than their share of windows with a write; see
 //! [`RareWrites`].
 //!
 //! The weight of an operation is the inverse of its chance to be measured, so weighted counts have
@@ -23,7 +23,7 @@ mod typical_weights;
 
 use std::ops::Range;
 
-use edgelag_base::{KeyId, PopulationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, PopulationIx, Time};
 
 use super::{Case, Item};
 use crate::workload::OpKind;
@@ -33,7 +33,7 @@ pub use queues::{Load, QueueModel, QueueRules, Reach, Resource, UnknownQueue};
 pub use rare_writes::{LossyPurge, RareWrites, chance_of_any};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 
-/// What each trial of a case simulates. The trials draw their keys and stretches themselves.
+/// What each trial of a case simulates. The trials draw their keys and windows themselves.
 #[derive(Clone, Debug)]
 pub struct Sample {
     /// The strata of each group of namespaces that flows or streams of changes link.
@@ -42,10 +42,10 @@ pub struct Sample {
     pub namespaces: Vec<SampledNamespace>,
     /// They cover the time from zero to the end of the trial, in order.
     pub periods: Vec<SampledPeriod>,
-    /// How long traffic runs before and after each stretch without being counted, so that caches,
+    /// How long traffic runs before and after each window without being counted, so that caches,
     /// replicas and flows are as in a long run.
-    pub margin: Span,
-    /// `None` if all keys are written at their true rates in every stretch.
+    pub margin: Duration,
+    /// `None` if all keys are written at their true rates in every window.
     pub rare_writes: Option<RareWrites>,
     /// The times in which a write is caught by the start of a fault; ascending and disjoint. Each
     /// stratum has one key that is not written then, and can have a second one that is.
@@ -65,10 +65,10 @@ impl Sample {
     pub const WRITES_OF_A_GAP: u64 = 2;
 
     /// The time that is measured in a trial, including the warm-up.
-    pub fn measured_span(&self) -> Span {
-        let mut span = Span::ZERO;
+    pub fn measured_span(&self) -> Duration {
+        let mut span = Duration::ZERO;
         for period in &self.periods {
-            span += period.stretch_length();
+            span += period.window_length();
         }
         span
     }
@@ -173,15 +173,15 @@ pub struct SampledPeriod {
     pub slices: Range<usize>,
     /// Its time. The last period ends with the trial.
     pub times: Range<Time>,
-    /// The number of equal stretches, of which a trial measures one; at least 1.
+    /// The number of equal windows, of which a trial measures one; at least 1.
     pub weight: u64,
 }
 
 impl SampledPeriod {
-    /// The length of the stretch that is measured.
-    pub fn stretch_length(&self) -> Span {
+    /// The length of the window that is measured.
+    pub fn window_length(&self) -> Duration {
         let length = self.times.end.since(self.times.start);
-        Span::from_nanos(length.as_nanos() / self.weight)
+        Duration::from_nanos(length.as_nanos() / self.weight)
     }
 }
 

@@ -4,7 +4,7 @@
 //! together with others, or at some values; that is decided here.
 
 use edgelag_base::words::quoted;
-use edgelag_base::{NamespaceIx, ReplicaIx, Span, Time};
+use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
 
 use crate::case::dependence::{Dependence, Omission};
 use crate::case::needs::Needs;
@@ -34,7 +34,7 @@ pub struct SamplingObstacle {
     /// The dotted key of the scenario that causes it, or a key below that; `*` stands for any name.
     pub key: String,
     /// What to change so that it is gone, and what else that changes.
-    pub remedy: String,
+    pub fix: String,
 }
 
 impl SamplingObstacle {
@@ -44,7 +44,7 @@ impl SamplingObstacle {
         SamplingObstacle {
             reason: format!("{table} `{name}` {}", explanation.predicate),
             key: format!("{table}.{}.{}", quoted(name), dependence.name()),
-            remedy: explanation.remedy.to_owned(),
+            fix: explanation.fix.to_owned(),
         }
     }
 
@@ -53,7 +53,7 @@ impl SamplingObstacle {
         SamplingObstacle {
             reason: format!("the scenario {}", explanation.predicate),
             key: dependence.name().to_owned(),
-            remedy: explanation.remedy.to_owned(),
+            fix: explanation.fix.to_owned(),
         }
     }
 }
@@ -71,9 +71,9 @@ impl Case {
             .or_else(|| self.obstacle_of_namespace(clients.namespace, Omission::HotReads))
     }
 
-    /// Why a stretch of calm time is not like the time around it, even after a margin; `None` if it
+    /// Why a window of calm time is not like the time around it, even after a margin; `None` if it
     /// is.
-    pub fn obstacle_to_stretches(&self) -> Option<SamplingObstacle> {
+    pub fn obstacle_to_windows(&self) -> Option<SamplingObstacle> {
         self.first_obstacle(Omission::Time)
     }
 
@@ -82,9 +82,9 @@ impl Case {
         self.obstacle_to_thinning(clients).is_none()
     }
 
-    /// Whether there is no [`Case::obstacle_to_stretches`].
+    /// Whether there is no [`Case::obstacle_to_windows`].
     pub fn may_sample_time(&self) -> bool {
-        self.obstacle_to_stretches().is_none()
+        self.obstacle_to_windows().is_none()
     }
 
     /// Whether keys may be written more often than they truly are, if they count less for it. That
@@ -121,7 +121,7 @@ impl Case {
             }
         }
 
-        let dependence = Needs::of_surroundings(self).against(omission).next()?;
+        let dependence = Needs::for_surroundings(self).against(omission).next()?;
         Some(SamplingObstacle::in_scenario(dependence))
     }
 
@@ -132,7 +132,7 @@ impl Case {
     ) -> Option<SamplingObstacle> {
         let obstacle = |dependence| SamplingObstacle::in_table("client", &clients.name, dependence);
 
-        for dependence in Needs::of_population(clients).against(omission) {
+        for dependence in Needs::for_population(clients).against(omission) {
             let is_harmless = match dependence {
                 Dependence::Steps => self.has_passive_steps(clients),
                 Dependence::UnevenArrivals => self.writes_seldom(clients),
@@ -160,7 +160,7 @@ impl Case {
         let steps = &self.flows[flow].steps;
 
         let is_plain_read = |step: &FlowStep| {
-            let needs = Needs::of_population(&self.populations[step.population]);
+            let needs = Needs::for_population(&self.populations[step.population]);
             let mut dependences = needs.against(Omission::HotReads);
             step.kind == OpKind::Read
                 && dependences.all(|it| {
@@ -179,7 +179,7 @@ impl Case {
     }
 
     /// Whether periodic clients only write, and so seldom that one write has nothing to do with the
-    /// next. Then each stretch can draw their phase anew, and the writes in the gaps do not matter.
+    /// next. Then each window can draw their phase anew, and the writes in the gaps do not matter.
     fn writes_seldom(&self, clients: &Population) -> bool {
         let only_writes = match clients.step {
             Some(step) => self.flows[step.flow]
@@ -214,7 +214,7 @@ impl Case {
         omission: Omission,
     ) -> Option<SamplingObstacle> {
         let namespace = &self.namespaces[index];
-        let dependence = Needs::of_namespace(self, namespace)
+        let dependence = Needs::for_namespace(self, namespace)
             .against(omission)
             .find(|&it| self.matters(it, index, omission))?;
         let name = &namespace.name;
@@ -326,7 +326,7 @@ impl Case {
 
     /// The typical time from the leader to the nearest replica that forwards a write, or to the one
     /// whose vote completes a majority; `None` if the leader waits for no other replica.
-    fn awaited_trip(&self, namespace: &Namespace) -> Option<Span> {
+    fn awaited_trip(&self, namespace: &Namespace) -> Option<Duration> {
         let policy = &namespace.policy;
         let rank = match policy.election() {
             Some(election) if !policy.relays() => election.majority() - 1,
@@ -367,14 +367,14 @@ impl Case {
     }
 
     /// The time after which nearly every write has reached all replicas that are connected.
-    fn usual_longest_lag(&self, namespace: &Namespace) -> Span {
+    fn usual_longest_lag(&self, namespace: &Namespace) -> Duration {
         let policy = &namespace.policy;
         if namespace.policy.relays() {
-            return Span::MAX;
+            return Duration::MAX;
         }
 
         // With no room for random lags, the typical lag is the interval between transfers.
-        let interval = policy.typical_lag(namespace.placement.count(), Span::ZERO);
+        let interval = policy.typical_lag(namespace.placement.count(), Duration::ZERO);
         let mut lag = interval + policy.commit_notice();
         for distribution in policy.lags().map_or(&[][..], ReplicaLags::distributions) {
             lag += distribution.quantile(COVERED_LAGS);
@@ -388,7 +388,7 @@ impl Case {
                 FaultEffect::Link {
                     impairment: LinkImpairment::Slow { added, factor },
                     ..
-                } => trip = Span::from_nanos_f64(trip.as_nanos() as f64 * factor) + added,
+                } => trip = Duration::from_nanos_f64(trip.as_nanos() as f64 * factor) + added,
                 _ => {}
             }
         }
@@ -416,7 +416,7 @@ impl Case {
     pub(super) fn trips_between_replicas(
         &self,
         namespace: &Namespace,
-    ) -> impl Iterator<Item = Span> {
+    ) -> impl Iterator<Item = Duration> {
         let replicas = &namespace.placement.at;
         replicas.iter().flat_map(move |&from| {
             let others = replicas.iter().filter(move |&&to| to != from);

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::dist::Dist;
 use edgelag_base::math::{hypot, ln, pow};
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, RateLimit, Span, StationIx, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RateLimit, StationIx, Time};
 
 use crate::cache::TtlFrom;
 use crate::case::needs::{Disturbance, Needs};
@@ -124,7 +124,7 @@ impl<'a> QueueRules<'a> {
     pub fn new(case: &'a Case) -> QueueRules<'a> {
         QueueRules {
             case,
-            needs: Needs::of_case(case),
+            needs: Needs::for_case(case),
             swing: case.highest_factor() * daily_swing(case),
         }
     }
@@ -154,7 +154,8 @@ impl<'a> QueueRules<'a> {
         let is_near_capacity = highest * (1.0 + ERRORS_TO_CAPACITY * error) >= size.servers;
         let wait_if_any = load.service / (2.0 * (size.servers - load.busy));
         let mean_wait = waiting * wait_if_any;
-        // Waits have an exponential tail, so this is the one that is as rare as any in a quiet queue.
+        // Waits have an exponential tail, so this is the one that is as rare as any in a quiet
+        // queue.
         let rare_wait = wait_if_any * ln(waiting / MAX_WAITING);
         let reason = if let Some(feature) = self.needs.worst_disturbance() {
             format!("with {feature}")
@@ -228,12 +229,12 @@ impl<'a> QueueRules<'a> {
             && at_least > size.servers * self.case.highest_factor()
     }
 
-    /// In seconds; infinite if no fetch can time out. One that does fills no cache, so the reads that
-    /// would have hit fetch, too.
+    /// In seconds; infinite if no fetch can time out. One that does fills no cache, so the reads
+    /// that would have hit fetch, too.
     fn shortest_fetch_timeout(&self) -> f64 {
         let cached = self.case.namespaces.iter().filter(|it| it.has_caches());
         let shortest = cached.filter_map(|it| it.timeout).min();
-        shortest.map_or(f64::INFINITY, Span::as_secs_f64)
+        shortest.map_or(f64::INFINITY, Duration::as_secs_f64)
     }
 
     fn waits_change_traffic(&self) -> bool {
@@ -267,11 +268,11 @@ impl<'a> QueueRules<'a> {
         let namespaces = self.namespaces_behind(resource);
         let trips =
             namespaces.flat_map(|it| self.case.trips_between_replicas(&self.case.namespaces[it]));
-        trips.min().map_or(f64::INFINITY, Span::as_secs_f64)
+        trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
     }
 
-    /// The namespaces whose writes or fetches may use a resource. The first tier of caches gets each
-    /// read as it comes, whatever happens behind it.
+    /// The namespaces whose writes or fetches may use a resource. The first tier of caches gets
+    /// each read as it comes, whatever happens behind it.
     fn namespaces_behind(&self, resource: Resource) -> impl Iterator<Item = NamespaceIx> {
         let case = self.case;
         case.namespace_indices()
@@ -411,13 +412,14 @@ impl Case {
         let Namespace {
             policy, placement, ..
         } = &self.namespaces[index];
-        let spread = |lag: &Dist<Span>| lag.rare(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
+        let spread =
+            |lag: &Dist<Duration>| lag.rare(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
 
         // With no room for random lags, the typical lag is the interval between transfers.
         let mut seconds = policy
-            .typical_lag(placement.count(), Span::ZERO)
+            .typical_lag(placement.count(), Duration::ZERO)
             .as_secs_f64();
-        if policy.lacks_writes_until_used(false) && policy.time_to_repair() < Span::MAX {
+        if policy.lacks_writes_until_used(false) && policy.time_to_repair() < Duration::MAX {
             seconds += policy.time_to_repair().as_secs_f64();
         }
         if policy.keeps_message_order() {
@@ -464,7 +466,7 @@ fn daily_swing(case: &Case) -> f64 {
     let streams = case.populations.iter().flat_map(|clients| &clients.streams);
     let mut swing: f64 = 1.0;
     for stream in streams.filter(|stream| stream.process.follows_day()) {
-        let times = (0..=TIMES).map(|index| Time::ZERO + Span::from_nanos(index * step));
+        let times = (0..=TIMES).map(|index| Time::ZERO + Duration::from_nanos(index * step));
         let highest = times
             .map(|at| stream.process.rate_at(at))
             .fold(0.0, f64::max);

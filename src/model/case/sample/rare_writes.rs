@@ -1,11 +1,11 @@
 //! How a sample gets enough of the writes of keys that hardly ever change.
 //!
-//! Such a key would have no write in nearly all stretches. So periods form pairs, and the key can be
-//! *split* in a pair: it is written around one stretch, and not around the other. Each of the two then
-//! counts for the share of time that is truly like it. This is stratified sampling, so all counts keep
-//! their expectation, and the weights of the key still add up to the whole time.
+//! Such a key would have no write in nearly all windows. So periods form pairs, and the key can be
+//! *split* in a pair: it is written around one window, and not around the other. Each of the two
+//! then counts for the share of time that is truly like it. This is stratified sampling, so all
+//! counts keep their expectation, and the weights of the key still add up to the whole time.
 //!
-//! Rarely lost purges get the same treatment: once the writes of a key are drawn, a stretch either
+//! Rarely lost purges get the same treatment: once the writes of a key are drawn, a window either
 //! loses one of their purges or none, and counts accordingly.
 
 use edgelag_base::NamespaceIx;
@@ -13,32 +13,32 @@ use edgelag_base::math::{exp_m1, ln_1p};
 
 use crate::case::{CacheGroup, Case};
 
-/// An event is rare if a window expects fewer. With more, over 40% of the windows
+/// An event is rare if a padded window expects fewer. With more, over 40% of the windows
 /// have one anyway.
 const RARE_BELOW: f64 = 0.5;
 
 /// The plan for the rarely written keys of a sample. All its periods are calm and equally long.
 #[derive(Clone, Copy, Debug)]
 pub struct RareWrites {
-    /// The length of a *window*, which is a stretch with both its margins, in seconds.
-    pub window: f64,
-    /// The number of stretches that fit into a period.
-    pub stretches: f64,
+    /// The length of a sampling window with both its margins, in seconds.
+    pub padded_window: f64,
+    /// The number of windows that fit into a period.
+    pub windows: f64,
 }
 
 impl RareWrites {
     /// Whether a key with this many writes per second is rarely written.
     pub fn is_rare(self, rate: f64) -> bool {
-        rate > 0.0 && rate * self.window < RARE_BELOW
+        rate > 0.0 && rate * self.padded_window < RARE_BELOW
     }
 
-    /// The probability that a key is split in a pair, if it has this many writes per second and stands
-    /// for `stratum` keys. It is just high enough that each of its writes counts once.
+    /// The probability that a key is split in a pair, if it has this many writes per second and
+    /// stands for `stratum` keys. It is just high enough that each of its writes counts once.
     pub fn split_chance(self, rate: f64, stratum: f64) -> f64 {
         if !self.is_rare(rate) {
             return 0.0;
         }
-        (2.0 * self.stretches * stratum * chance_of_any(rate * self.window)).min(1.0)
+        (2.0 * self.windows * stratum * chance_of_any(rate * self.padded_window)).min(1.0)
     }
 
     /// How many times as often such a key is written in the sample as in the traffic; at least 1.
@@ -46,27 +46,28 @@ impl RareWrites {
         if !self.is_rare(rate) {
             return 1.0;
         }
-        self.split_chance(rate, stratum) / (2.0 * chance_of_any(rate * self.window))
+        self.split_chance(rate, stratum) / (2.0 * chance_of_any(rate * self.padded_window))
     }
 
-    /// Whether a key with this many writes per second seldom loses a purge in a window, even if it is
-    /// written there. `hazard` is the sum of [`LossyPurge::hazard`] for one write.
+    /// Whether a key with this many writes per second seldom loses a purge in a window, even if it
+    /// is written there. `hazard` is the sum of [`LossyPurge::hazard`] for one write.
     pub fn has_rare_losses(self, rate: f64, hazard: f64) -> bool {
         rate > 0.0 && hazard > 0.0 && self.expected_losses(rate, hazard) < RARE_BELOW
     }
 
-    /// As [`RareWrites::boost`], for the writes that lose a purge, and a key that stands for itself.
+    /// As [`RareWrites::boost`], for the writes that lose a purge, and a key that stands for
+    /// itself.
     pub fn boost_of_losses(self, rate: f64, hazard: f64) -> f64 {
         let of_writes = self.boost(rate, 1.0);
         if !self.has_rare_losses(rate, hazard) {
             return of_writes;
         }
         let of_losses = 0.5 / chance_of_any(self.expected_losses(rate, hazard));
-        self.stretches.min(of_writes * of_losses)
+        self.windows.min(of_writes * of_losses)
     }
 
     fn expected_losses(self, rate: f64, hazard: f64) -> f64 {
-        (rate * self.window).max(1.0) * hazard
+        (rate * self.padded_window).max(1.0) * hazard
     }
 }
 

@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{ReplicaIx, Span, Time, defaults};
+use edgelag_base::{Duration, ReplicaIx, Time, defaults};
 
 use crate::replication::config::ConfigError;
 use crate::replication::context::PolicyContext;
@@ -19,22 +19,22 @@ pub(crate) struct HintsSpec {
     /// Timeout: a replica that has not acknowledged a write after this time counts as having missed
     /// it; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
-    pub(crate) after: Span,
+    pub(crate) after: Duration,
     /// Longest outage for which hints are stored, as `max_hint_window` in Cassandra; default
     /// unlimited. A replica gets no more hints once the coordinator has known it to be down for
     /// longer.
-    pub(crate) window: Option<Span>,
+    pub(crate) window: Option<Duration>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
     /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
     /// for the acknowledgement.
     #[serde(default = "defaults::seconds::<10>")]
-    pub(crate) retry: Span,
+    pub(crate) retry: Duration,
 }
 
 impl HintsSpec {
     /// Checks that time passes between delivery attempts.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
-        if self.retry == Span::ZERO {
+        if self.retry == Duration::ZERO {
             return Err(ConfigError::new("hints", "`retry` must be longer than 0s"));
         }
 
@@ -92,7 +92,7 @@ impl HintsSpec {
                 from: holder,
                 to: Participant::Replica(home),
                 message: Message::Store,
-                extra_delay: Span::ZERO,
+                extra_delay: Duration::ZERO,
                 delivery: Delivery::Independent,
             });
         }

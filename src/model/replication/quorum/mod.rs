@@ -17,7 +17,6 @@ pub(crate) use spec::{ReadRepair, ReadsTo, WritesTo};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
-use super::asker::Destination;
 use super::config::{ConfigError, FindLocation};
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
@@ -31,6 +30,7 @@ use super::pool::{ReplicaPool, Selection};
 use super::protocol::Protocol;
 use super::read_plan::{ReadPath, ReadPlan};
 use super::replica_set::ReplicaSet;
+use super::requester::Destination;
 use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 use crate::hedge_delay::HedgeAfter;
 

@@ -8,7 +8,7 @@ use edgelag_model::workload::PopularitySpec;
 #[test]
 fn keys_follow_the_law_of_zipf() {
     const DRAWS: u32 = 10_000_000;
-    let mut rng = RngStream::of_trial(5, 0).rng();
+    let mut rng = RngStream::for_trial(5, 0).rng();
     for (count, exponent) in [(10u32, 1.0), (1_000, 0.8), (1_000_000, 0.99)] {
         let popularity = PopularitySpec::Zipf(exponent).for_key_count(count).unwrap();
         let mut counts = vec![0u32; count as usize];

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use edgelag_base::limits::COMPACT_TRACE_ROWS;
-use edgelag_base::{KeyId, LocationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, Time};
 
 use crate::workload::OpKind;
 
@@ -23,9 +23,9 @@ pub struct ReplayedRow {
     /// The key, as numbered by [`TraceKeys`](super::TraceKeys).
     pub key: KeyId,
     /// Time to live in caches, if the trace contains it.
-    pub ttl: Option<Span>,
+    pub ttl: Option<Duration>,
     /// Time after which the written value expires, if the trace contains it.
-    pub expires: Option<Span>,
+    pub expires: Option<Duration>,
 }
 
 /// A [`ReplayedRow`] in 16 bytes. Most traces have no TTLs, so those are stored separately.
@@ -95,7 +95,7 @@ pub struct CompactRows {
     rows: Vec<CompactRow>,
     /// All TTLs, in the order of the rows. A row contributes up to two: first its `ttl`, then its
     /// `expires`. [`CompactRow::given_ttls`] says which of them it has.
-    ttls: Vec<Span>,
+    ttls: Vec<Duration>,
     sha256: [u8; 32],
     has_reads_before_writes: bool,
 }
@@ -120,7 +120,7 @@ impl CompactRows {
     /// Spreads each group of rows with the same time evenly over `period`, keeping their order.
     /// With a period of 1 s, four rows at 5 s move to 5, 5.25, 5.5 and 5.75 s. The period is
     /// shortened if the next group or the duration comes earlier.
-    pub fn spread(&mut self, period: Span, duration: Time) {
+    pub fn spread(&mut self, period: Duration, duration: Time) {
         // Backwards, so that the original time of the next group is known.
         let mut next_time = duration;
         for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
@@ -130,7 +130,7 @@ impl CompactRows {
             let count = group.len() as u128;
             for (index, row) in group.iter_mut().enumerate() {
                 let delay = u128::from(available.as_nanos()) * index as u128 / count;
-                row.at = time + Span::from_nanos(delay as u64);
+                row.at = time + Duration::from_nanos(delay as u64);
             }
             next_time = time;
         }
@@ -156,7 +156,7 @@ impl CompactRows {
     /// Whether reads and writes seem to coincide only because their times were rounded to `period`.
     /// This is assumed if the trace has many rows, contains both reads and writes, has all its
     /// times at multiples of `period`, and has some rows with equal times.
-    pub fn looks_rounded_to(&self, period: Span) -> bool {
+    pub fn looks_rounded_to(&self, period: Duration) -> bool {
         if self.rows.len() < MANY_ROWS {
             return false;
         }
@@ -220,7 +220,7 @@ impl CompactReader {
     }
 
     #[inline]
-    fn take_ttl(&mut self) -> Span {
+    fn take_ttl(&mut self) -> Duration {
         let ttl = self.trace.ttls[self.next_ttl];
         self.next_ttl += 1;
         ttl
@@ -250,8 +250,8 @@ impl Iterator for CompactReader {
 mod tests {
     use super::*;
 
-    fn millis(millis: u64) -> Span {
-        Span::from_nanos(millis * 1_000_000)
+    fn millis(millis: u64) -> Duration {
+        Duration::from_nanos(millis * 1_000_000)
     }
 
     /// The times of reads after they were spread. All times are in milliseconds.

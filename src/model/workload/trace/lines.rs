@@ -49,7 +49,7 @@ impl LineReader {
     /// Starts before the first line.
     pub(super) fn new(file: Box<dyn Read + Send>) -> io::Result<LineReader> {
         Ok(LineReader {
-            text: BufReader::with_capacity(BUFFER_BYTES, TraceText::of(file)?),
+            text: BufReader::with_capacity(BUFFER_BYTES, TraceText::new(file)?),
             line: Vec::new(),
             number: 0,
         })

@@ -5,7 +5,7 @@ use std::ops::Range;
 use jiff::Timestamp;
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{LocationIx, Problem, Span, Time};
+use edgelag_base::{Duration, LocationIx, Problem, Time};
 
 use super::date_time::parse_date_time;
 use super::spec::TraceSpec;
@@ -96,7 +96,7 @@ impl TraceReader {
     }
 
     /// The period over which rows with the same time are spread.
-    pub fn resolution(&self) -> Option<Span> {
+    pub fn resolution(&self) -> Option<Duration> {
         self.spec.resolution
     }
 
@@ -106,7 +106,7 @@ impl TraceReader {
     pub(crate) fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
-        Some(Time::ZERO + Span::from_nanos(since_start))
+        Some(Time::ZERO + Duration::from_nanos(since_start))
     }
 
     /// Whether the text is a time as in the file.

@@ -4,7 +4,7 @@ use std::io;
 
 use csv::ByteRecord;
 
-use edgelag_base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
+use edgelag_base::{Bytes, Duration, LocationIx, Problem, SourceFile, Time};
 
 use super::header::ColumnLayout;
 use super::http_log::{HttpLog, LoggedRequest};
@@ -29,9 +29,9 @@ pub struct TraceRow<'a> {
     /// The size of the value, if the trace contains it.
     pub(crate) size: Option<Bytes>,
     /// Time to live in caches, if the trace contains it.
-    pub ttl: Option<Span>,
+    pub ttl: Option<Duration>,
     /// Time after which the written value expires, if the trace contains it.
-    pub expires: Option<Span>,
+    pub expires: Option<Duration>,
 }
 
 /// An open trace file.
@@ -272,7 +272,7 @@ impl RowParser {
     fn time_in_trial(&mut self, time: u64) -> Option<Time> {
         let start = *self.start.get_or_insert(time);
         let since_start = time.checked_sub(start)?;
-        Some(Time::ZERO + Span::from_nanos(since_start))
+        Some(Time::ZERO + Duration::from_nanos(since_start))
     }
 
     fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {
@@ -377,7 +377,7 @@ fn parse_size(field: &[u8]) -> Result<Option<Bytes>, Problem> {
 }
 
 /// Parses a time to live in seconds; `None` if the field is empty or 0.
-fn parse_ttl(field: &[u8]) -> Result<Option<Span>, Problem> {
+fn parse_ttl(field: &[u8]) -> Result<Option<Duration>, Problem> {
     if field.is_empty() {
         return Ok(None);
     }
@@ -388,12 +388,12 @@ fn parse_ttl(field: &[u8]) -> Result<Option<Span>, Problem> {
         )));
     };
     if nanos > 0 {
-        return Ok(Some(Span::from_nanos(nanos)));
+        return Ok(Some(Duration::from_nanos(nanos)));
     }
 
     // A positive TTL that rounds to 0 must remain positive: 0 would select the default.
     match String::from_utf8_lossy(field).parse::<f64>() {
-        Ok(seconds) if seconds > 0.0 => Ok(Some(Span::from_nanos(1))),
+        Ok(seconds) if seconds > 0.0 => Ok(Some(Duration::from_nanos(1))),
         _ => Ok(None),
     }
 }

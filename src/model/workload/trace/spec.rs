@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use edgelag_base::{Problem, Span, defaults};
+use edgelag_base::{Duration, Problem, defaults};
 
 use super::time_unit::TimeUnit;
 
@@ -35,7 +35,7 @@ pub struct TraceSpec {
     /// Resolution of the times. Rows with the same time are spread evenly over this period, in the
     /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
     /// recognized in long traces with reads and writes, unless they are written with decimals.
-    pub(crate) resolution: Option<Span>,
+    pub(crate) resolution: Option<Duration>,
 }
 
 /// Columns by name in the first line, or by number from 1.

@@ -29,7 +29,7 @@ impl TraceText {
     ///
     /// # Errors
     /// The beginning of the file cannot be read.
-    pub fn of(file: Box<dyn Read + Send>) -> io::Result<TraceText> {
+    pub fn new(file: Box<dyn Read + Send>) -> io::Result<TraceText> {
         let file = HashedFile {
             file,
             hash: Sha256::new(),
@@ -146,7 +146,7 @@ mod tests {
 
     /// The whole text of a file, and its hash.
     fn read_all(file: Vec<u8>) -> io::Result<(Vec<u8>, [u8; 32])> {
-        let mut text = TraceText::of(Box::new(io::Cursor::new(file)))?;
+        let mut text = TraceText::new(Box::new(io::Cursor::new(file)))?;
         let mut bytes = Vec::new();
         text.read_to_end(&mut bytes)?;
         Ok((bytes, text.sha256()))

@@ -207,8 +207,8 @@ fn curve(source: &Source, name: &str, series: &Series, sweep: &Sweep) -> Chart {
         subtitle: source.subtitle(hint.as_slice(), points.len()),
         plot: Plot::Setting(Setting {
             name: capitalised(&sweep.setting),
-            quantity: Quantity::of(series.figure().unit()),
-            tone: Tone::of(series.figure()),
+            quantity: Quantity::new(series.figure().unit()),
+            tone: Tone::new(series.figure()),
             limit: source.limit(&series.selection),
             points,
         }),
@@ -258,7 +258,7 @@ fn heatmap(source: &Source, name: &str, series: &Series, grid: &CaseGrid) -> Cha
             rows.len() * columns.len(),
         ),
         plot: Plot::Heatmap(Heatmap {
-            tone: Tone::of(series.figure()),
+            tone: Tone::new(series.figure()),
             rows: rows.iter().map(|&it| unbroken(&grid.rows[it])).collect(),
             columns: columns
                 .iter()
@@ -294,7 +294,7 @@ pub(super) fn bars<'g>(
         title: source.title(&series.selection),
         subtitle: subtitle(source, series, None, bars.len()),
         plot: Plot::Bars(Bars {
-            tone: Tone::of(series.figure()),
+            tone: Tone::new(series.figure()),
             bars: bars.collect(),
         }),
     }

@@ -204,7 +204,7 @@ impl Overlaid<'_> {
 
 /// Distributions cover all times, even if the table has those of a fault.
 fn whole_run(figure: Figure) -> Selection {
-    Selection::of(figure).in_period(Period::WholeRun)
+    Selection::new(figure).in_period(Period::WholeRun)
 }
 
 fn subtitle(source: &Source, what: &str, all: &[Overlaid]) -> String {

@@ -251,7 +251,7 @@ impl Exposure<'_> {
     }
 
     fn value(&self, figure: Figure, cities: Cities, period: Period) -> Option<FigureValue> {
-        let selection = Selection::of(figure).in_namespace(&self.namespace.name);
+        let selection = Selection::new(figure).in_namespace(&self.namespace.name);
         self.results
             .figures()
             .get(selection.in_cities(cities).in_period(period))

@@ -122,7 +122,7 @@ fn mapped_metric(source: &Source, case: usize) -> Option<Selection> {
     let figures = source.results(case).figures();
     notable
         .map(|it| it.selection.clone())
-        .chain([Figure::READ_P99, Figure::WRITE_P99].map(Selection::of))
+        .chain([Figure::READ_P99, Figure::WRITE_P99].map(Selection::new))
         .find(|it| !figures.by_city(it.clone()).is_empty())
 }
 
@@ -320,8 +320,8 @@ impl MapBuilder {
         }
     }
 
-    /// A fault of a few links may strike a path that is not on the map yet, such as that of writes to
-    /// a distant primary.
+    /// A fault of a few links may strike a path that is not on the map yet, such as that of writes
+    /// to a distant primary.
     fn add_faulty_links(&mut self, case: &Case, fault: &Fault) {
         let FaultEffect::Link { ends, .. } = &fault.effect else {
             return;

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{NamespaceIx, Span};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_experiment::Scope;
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Figure, Measure, MetricName};
@@ -106,7 +106,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     let results = source.results(0);
     let case = results.case;
     let namespace = &case.namespaces[index];
-    let scope = Scope::of_namespace(&namespace.name);
+    let scope = Scope::for_namespace(&namespace.name);
     let estimate = |metric| {
         Some(
             results
@@ -166,7 +166,8 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     let mut to_origin = hop(estimate(MetricName::OriginRequests)?.value, noun, replicas);
     // These are no reads, so the origin can get more requests than the last cache does.
     if namespace.tiers().any(|it| {
-        it.refresh_ahead.max(it.stale_while_revalidate) > Span::ZERO || it.refresh_every.is_some()
+        it.refresh_ahead.max(it.stale_while_revalidate) > Duration::ZERO
+            || it.refresh_every.is_some()
     }) {
         to_origin.text += ", including refreshes";
     }

@@ -92,7 +92,7 @@ fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> C
         tone: Some(if figure == Figure::WriteErrorRate {
             Tone::Neutral
         } else {
-            Tone::of(figure)
+            Tone::new(figure)
         }),
     });
 
@@ -102,7 +102,7 @@ fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> C
         subtitle: subtitle(source, cases),
         plot: Plot::Lines(Lines {
             x: Domain::SecondsOfTrial,
-            y: Quantity::of(metrics[0].0.unit()),
+            y: Quantity::new(metrics[0].0.unit()),
             series: series.collect(),
             facets: cases
                 .iter()

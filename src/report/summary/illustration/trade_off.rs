@@ -18,7 +18,8 @@ pub(super) const NAME: &str = "trade-off";
 /// Two cases are easier to compare as bars.
 const MIN_CASES: usize = 3;
 
-/// The median comes before p99, which is the latency of a miss and would make every cache look slow.
+/// The median comes before p99, which is the latency of a miss and would make every cache look
+/// slow.
 const USUAL_METRICS: [Figure; 5] = [
     Figure::StaleRate,
     Figure::READ_P50,
@@ -76,7 +77,7 @@ fn metrics(source: &Source) -> Option<(Selection, Selection)> {
     let asked = telling.filter(|it| !matches!(it.role, Role::Default | Role::Harm));
     let all = asked
         .map(|it| it.selection.clone())
-        .chain(USUAL_METRICS.map(Selection::of));
+        .chain(USUAL_METRICS.map(Selection::new));
 
     all.filter(differs)
         .unique_by(|it| it.figure.label_without_stat())
@@ -86,7 +87,7 @@ fn metrics(source: &Source) -> Option<(Selection, Selection)> {
 fn dimension(source: &Source, selection: &Selection) -> Dimension {
     Dimension {
         name: source.axis_title(selection),
-        quantity: Quantity::of(selection.figure.unit()),
+        quantity: Quantity::new(selection.figure.unit()),
         limit: source.limit(selection),
     }
 }

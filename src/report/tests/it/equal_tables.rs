@@ -11,7 +11,7 @@ use edgelag_test_support::repository::has_extension;
 /// All tables except those that list faults.
 fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
     let outcomes = sample.run(1);
-    let results = Results::of(&outcomes);
+    let results = Results::new(&outcomes);
     let report = Bundle::new(sample.scenario(), &results).report();
     let mut files = report.tables();
     files.retain(|(name, _)| {
@@ -61,7 +61,7 @@ fn a_lone_replica_fails_like_its_site() {
 #[track_caller]
 fn files(sample: &Sample, threads: usize) -> Vec<(String, Vec<u8>)> {
     let outcomes = sample.run(threads);
-    Bundle::new(sample.scenario(), &Results::of(&outcomes))
+    Bundle::new(sample.scenario(), &Results::new(&outcomes))
         .report()
         .tables()
 }

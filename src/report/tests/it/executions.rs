@@ -22,7 +22,7 @@ struct Output {
 fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Output {
     let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true)
         .unwrap_or_else(|why| panic!("{why}"));
-    let results = experiment::Results::of(&outcomes);
+    let results = experiment::Results::new(&outcomes);
     let bundle = Bundle::new(scenario, &results);
 
     let mut manifest = bundle.description(&scenario.cases);

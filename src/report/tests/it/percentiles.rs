@@ -19,7 +19,7 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
             .network(&format!("{GEOGRAPHIC}, jitter.constant = '0ms'"))
             .replicas("FRA", "single = {}")
             .readers("SYD", "20/s");
-        let tables = Tables::of(&text.text());
+        let tables = Tables::new(&text.text());
 
         let round_trip = round_trip(&load(&text.text()).cases[0], REQUEST, "SYD", "FRA");
         for row in tables.rows("summary.csv", "metric", "latency") {
@@ -30,14 +30,14 @@ fn all_trials_and_seeds_have_the_typical_round_trip() {
     }
 }
 
-/// Law: each percentile of `summary.csv` with ten values beyond it is a point of `latency.csv`,
-/// with the same value and interval.
+/// Property: each percentile of `summary.csv` with ten values beyond it is a point of
+/// `latency.csv`, with the same value and interval.
 #[test]
 fn the_summary_and_the_curve_agree_on_each_percentile() {
     let geographic = SMALL
         .replace(r#"rtt.constant = "80ms""#, GEOGRAPHIC)
         .replace("40/s", "400/s");
-    let tables = Tables::of(&geographic);
+    let tables = Tables::new(&geographic);
     let curve = tables.all("latency.csv");
 
     let mut compared = 0;

@@ -103,7 +103,7 @@ fn locations_add_up_to_the_total() {
     let mut tried_visibility = 0;
     let mut tried_timelines = 0;
     Scenarios::simultaneous_events().check(120, |sample| {
-        let tables = Tables::of(&sample.text());
+        let tables = Tables::new(&sample.text());
         for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
             assert_eq!(sums.total, sums.locations, "{cause}");
             stale += sums.total;
@@ -178,15 +178,15 @@ fn timelines_add_up(tables: &Tables) -> usize {
     tried
 }
 
-/// The writes among which `why` looks for a typical stale read: at no location does one of them take
-/// longer than the longest recorded time.
+/// The writes among which `why` looks for a typical stale read: at no location does one of them
+/// take longer than the longest recorded time.
 #[test]
 #[ignore = "slow"]
 fn sampled_writes_are_included_in_the_counts() {
     let mut checked = 0;
     Scenarios::simultaneous_events().check(60, |sample| {
         let text = sample.text();
-        let curves = Tables::of(&text).rows("visibility.csv", "source", "locations");
+        let curves = Tables::new(&text).rows("visibility.csv", "source", "locations");
         let case = &sample.scenario().cases[0];
 
         for (namespace, tally) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {
@@ -253,7 +253,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         "of 32 writes one is made soon after a fill: {longest} s"
     );
 
-    let followed = Tables::of(&text).rows("visibility.csv", "source", "locations");
+    let followed = Tables::new(&text).rows("visibility.csv", "source", "locations");
     assert!(followed.iter().any(|row| row.text("location") == "b"));
     assert!(
         followed.iter().all(|row| row.text("location") != "hub"),
@@ -308,10 +308,10 @@ fn readers_use_the_nearest_upper_tier() {
 fn outages_are_listed_and_tables_without_rows_are_not_written() {
     let outage =
         "[fault.outage]\nwhat.replica-down.at = \"nowhere\"\nstart = \"2s\"\nfor = \"3500ms\"\n";
-    let without_outage = Tables::of(&TIERS.replace(outage, ""));
+    let without_outage = Tables::new(&TIERS.replace(outage, ""));
     assert!(without_outage.has("summary.csv") && !without_outage.has("faults.csv"));
 
-    let tables = Tables::of(TIERS);
+    let tables = Tables::new(TIERS);
     let [outage] = &tables.all("faults.csv")[..] else {
         panic!("there is one fault");
     };

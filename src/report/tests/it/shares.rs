@@ -31,7 +31,7 @@ const TABLES: [TableOfShares; 6] = [
 
 /// The number of shares.
 fn assert_shares_are_shares(text: &str) -> usize {
-    let tables = Tables::of(text);
+    let tables = Tables::new(text);
     let mut shares = 0;
     for (table, column, is_share) in TABLES {
         for row in tables.all(table) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use edgelag_base::{KeyId, LocationIx, Span, Time, Version};
+use edgelag_base::{Duration, KeyId, LocationIx, Time, Version};
 use edgelag_model::cache::{Rules, TierSpec};
 use edgelag_model::case::{Case, Namespace, Population, UpperTier};
 use edgelag_model::network::{Leg, MeanDelays};
@@ -239,7 +239,7 @@ pub(crate) fn limiting_upper_ttls(
     let mut left_by_preset = BTreeMap::new();
     for (index, case) in cases.iter().enumerate() {
         for namespace in &case.namespaces {
-            let Some(ttls) = TierTtls::of(namespace) else {
+            let Some(ttls) = TierTtls::new(namespace) else {
                 continue;
             };
             let name = namespace.name.as_str();
@@ -274,7 +274,7 @@ pub(crate) fn limiting_upper_ttls(
 }
 
 /// The upper TTL of all cases, if their edge TTLs differ and one of them is shorter.
-fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Span> {
+fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Duration> {
     let first = ttls_by_case.first()?;
 
     let edge_varies = ttls_by_case.iter().any(|ttls| ttls.edge != first.edge);
@@ -289,14 +289,14 @@ fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Span> {
 
 /// The mean TTLs of both tiers of a namespace.
 struct TierTtls {
-    edge: Span,
-    upper: Span,
+    edge: Duration,
+    upper: Duration,
 }
 
 impl TierTtls {
     /// `None` if a tier is missing, or if the upper tier has no TTL that limits anything: writes
     /// purge its entries, a timer renews them, or they do not expire.
-    fn of(namespace: &Namespace) -> Option<TierTtls> {
+    fn new(namespace: &Namespace) -> Option<TierTtls> {
         let edge = namespace.edge.as_ref()?;
         let upper = &namespace.upper.as_ref()?.rules;
         if upper.purge.is_some() || upper.lifetimes().is_unbounded() {

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 
 use edgelag_base::geography::great_circle_km;
-use edgelag_base::{LocationIx, NamespaceIx, Span};
+use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::topology::Location;
@@ -208,7 +208,7 @@ pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
 
         let serves_expired = namespace
             .first_rules()
-            .is_some_and(|rules| rules.stale_if_error > Span::ZERO);
+            .is_some_and(|rules| rules.stale_if_error > Duration::ZERO);
         if serves_expired && clients.reads_per_second() > 0.0 && client_timeout <= cache_timeout {
             warnings.push(Warning {
                 subject: format!("timeout of {}", clients.name),

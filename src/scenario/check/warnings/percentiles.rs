@@ -1,7 +1,7 @@
 //! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
 
 use edgelag_base::dist::{PercentileKey, Percentiles, Quantile};
-use edgelag_base::{Quantity, Span};
+use edgelag_base::{Duration, Quantity};
 
 use crate::text::{Node, Table, element_key};
 
@@ -64,7 +64,7 @@ impl PercentileTable {
             let Some(key) = PercentileKey::parse(&entry.key) else {
                 continue;
             };
-            let Ok(time) = entry.node.deserialize::<Span>() else {
+            let Ok(time) = entry.node.deserialize::<Duration>() else {
                 continue;
             };
             match key {
@@ -130,5 +130,5 @@ fn what_the_mean_decides(path: &str) -> Option<&'static str> {
 
 /// The time with two significant digits.
 fn rounded_time(nanos: f64) -> String {
-    Span::from_nanos_f64(nanos).format_rounded(2)
+    Duration::from_nanos_f64(nanos).format_rounded(2)
 }

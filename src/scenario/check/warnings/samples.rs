@@ -18,7 +18,7 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns if caches fetch at the same moments, and a threshold depends on that. Each stretch begins
+/// Warns if caches fetch at the same moments, and a threshold depends on that. Each window begins
 /// with caches that are out of step.
 fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let namespace = &case.namespaces[index];

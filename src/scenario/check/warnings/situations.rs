@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, IncidentKind, Stream, Timing};
 use edgelag_model::faults::{ClientsOfSite, Fault, FaultEffect, Schedule};
 
@@ -16,7 +16,7 @@ const MAX_PERIODS: usize = 16;
 /// The number of times at which daily traffic is examined.
 const TIMES_OF_DAY: u32 = 24;
 
-const DAY: Span = Span::from_nanos(24 * 3600 * 1_000_000_000);
+const DAY: Duration = Duration::from_nanos(24 * 3600 * 1_000_000_000);
 
 /// A time at which the load may be higher than on average.
 pub(super) struct Situation {
@@ -67,7 +67,7 @@ fn busy_times(case: &Case) -> Vec<BusyTime> {
         for index in 0..=u64::from(TIMES_OF_DAY) {
             busy_times.push(BusyTime {
                 when: "at the busiest time of day".to_owned(),
-                time: Time::ZERO + Span::from_nanos(index * step),
+                time: Time::ZERO + Duration::from_nanos(index * step),
             });
         }
     }
@@ -98,7 +98,7 @@ fn streams(case: &Case) -> impl Iterator<Item = &Stream> {
 /// middle, and one that overlaps another does so at one of its ends.
 fn instants_in(period: &Range<Time>) -> [Time; 3] {
     let middle = period.start + period.end.since(period.start).half();
-    let last = period.end.earlier_by(Span::from_nanos(1));
+    let last = period.end.earlier_by(Duration::from_nanos(1));
     [period.start, middle, last]
 }
 
@@ -150,7 +150,7 @@ fn at_time(case: &Case, time: Option<Time>) -> Case {
 /// Whether a fault takes sites or replicas down for long enough that others take over.
 fn moves_traffic(case: &Case, fault: &Fault) -> bool {
     let longest = match fault.schedule {
-        Schedule::Always => Span::MAX,
+        Schedule::Always => Duration::MAX,
         Schedule::At { from, until } => until.min(case.duration).since(from),
         Schedule::Drawn { .. } => case.duration.since(Time::ZERO),
     };

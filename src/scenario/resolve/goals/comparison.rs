@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use edgelag_base::math::normalize_zero;
-use edgelag_base::{Bytes, Problem, Rate, Span};
+use edgelag_base::{Bytes, Duration, Problem, Rate};
 use edgelag_model::case::{Operator, Unit};
 
 use crate::resolve::goals::subject::GoalSubject;
@@ -118,7 +118,7 @@ fn parse_value(text: &str, unit: Unit) -> Result<f64, Problem> {
     }
 
     match unit {
-        Unit::Seconds => parse_quantity(text).map(Span::as_secs_f64),
+        Unit::Seconds => parse_quantity(text).map(Duration::as_secs_f64),
         Unit::PerSecond => parse_quantity(text).map(Rate::as_per_second),
         Unit::Bytes => parse_bytes(text),
         Unit::BytesPerSecond => parse_byte_rate(text),

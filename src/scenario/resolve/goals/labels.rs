@@ -25,7 +25,7 @@ pub(crate) struct GoalContext<'c> {
 }
 
 impl<'c> GoalContext<'c> {
-    pub(crate) fn of(case: &'c Case) -> GoalContext<'c> {
+    pub(crate) fn new(case: &'c Case) -> GoalContext<'c> {
         GoalContext {
             namespaces: case
                 .namespaces
@@ -88,7 +88,7 @@ impl<'t> GoalLabels<'t> {
         name: &str,
         context: &GoalContext,
     ) -> Result<Selection, GoalError> {
-        let mut selection = Selection::of(figure);
+        let mut selection = Selection::new(figure);
 
         if let Some(label) = &self.namespace
             && label.value != STAR

@@ -32,7 +32,7 @@ pub(crate) fn set_goals(
     file: &ScenarioFile,
     document: &Document,
 ) -> Result<(), Diagnostics> {
-    let context = GoalContext::of(case);
+    let context = GoalContext::new(case);
     let goals = parse_goals(&file.require, document, &context)?;
     let objective = resolve_objective(file, document, &context)?;
 

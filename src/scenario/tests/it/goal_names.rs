@@ -25,7 +25,7 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The law behind "names in the table are not names in goals": whatever a table shows can be
+/// The property behind "names in the table are not names in goals": whatever a table shows can be
 /// required, by its name; and its label is that name, or leads to it.
 #[test]
 fn each_figure_is_found_by_its_name_and_by_its_label() {

@@ -2,7 +2,7 @@
 
 use indoc::formatdoc;
 
-use edgelag_base::{LocationIx, Span};
+use edgelag_base::{Duration, LocationIx};
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::topology::find_location;
@@ -69,7 +69,10 @@ fn nodes_are_a_zone_apart_and_equally_near_everything_else() {
         let at = |name| find_location(&case.locations, name).unwrap();
         let round_trip = |from, to| case.network.base_round_trip(at(from), at(to));
 
-        assert_eq!(round_trip("FRA.1", "FRA.3"), Span::from_nanos(1_550_000));
+        assert_eq!(
+            round_trip("FRA.1", "FRA.3"),
+            Duration::from_nanos(1_550_000)
+        );
         for node in ["FRA.1", "FRA.2", "Frankfurt.3"] {
             assert_eq!(round_trip("FRA", node), round_trip("FRA", "FRA"));
             assert_eq!(round_trip("AMS.2", node), round_trip("AMS", "FRA"));

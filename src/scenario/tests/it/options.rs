@@ -174,8 +174,8 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     locations
 }
 
-/// The law of `--regions`, for every preset and for one to five places: the result is valid, and
-/// either each place has a replica and all replicas are in the places, or a note says what
+/// The property of `--regions`, for every preset and for one to five places: the result is valid,
+/// and either each place has a replica and all replicas are in the places, or a note says what
 /// differs. The first place always has one.
 #[test]
 #[ignore = "slow"]

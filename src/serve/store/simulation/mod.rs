@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 
-use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_cli::failure::CliError;
 use edgelag_sim::Live;
 
@@ -24,7 +24,7 @@ use crate::store::values::{Content, Values};
 
 /// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
 /// waits for a new value would get the old one from its cache forever.
-const POLL: Span = Span::from_nanos(100_000_000);
+const POLL: Duration = Duration::from_nanos(100_000_000);
 
 /// The trial of a session, with its values.
 pub(super) struct Simulation<'s> {

@@ -1,6 +1,6 @@
 //! Questions about the state of a store, which begin no operation in the simulation.
 
-use edgelag_base::{LocationIx, Span};
+use edgelag_base::{Duration, LocationIx};
 use edgelag_sim::Holder;
 
 use super::Simulation;
@@ -73,7 +73,7 @@ impl Simulation<'_> {
     pub(super) fn list(&mut self, query: ListQuery) -> Result<Page, StoreError> {
         self.memory.check()?;
         let ttl = self.scenario.case.namespaces[query.place.namespace].list_ttl;
-        if !query.uses_cache || ttl == Span::ZERO {
+        if !query.uses_cache || ttl == Duration::ZERO {
             return Ok(self.list_replica(&query));
         }
 

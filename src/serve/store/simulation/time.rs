@@ -1,9 +1,9 @@
 //! Lets simulated time pass, in steps so short that the thread notices requests, and clients that
 //! have left.
 
-use std::time::Duration;
+use std::time::Duration as StdDuration;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_cli::failure::CliError;
 
 use super::{Advance, Batch, Simulation};
@@ -12,9 +12,9 @@ use crate::store::client::{ClockState, Reply};
 use crate::store::error::StoreError;
 
 /// How long the simulation may fall behind a running clock while no operation is in progress.
-const MAX_IDLE: Duration = Duration::from_millis(100);
+const MAX_IDLE: StdDuration = StdDuration::from_millis(100);
 /// A step simulates the next event, and those within this time after it.
-const STEP: Span = Span::from_nanos(10_000_000);
+const STEP: Duration = Duration::from_nanos(10_000_000);
 /// The number of steps before the next request is handled.
 const STEPS_BETWEEN_REQUESTS: u32 = 100;
 
@@ -31,12 +31,12 @@ impl Simulation<'_> {
     }
 
     /// How long the thread may wait for the next request.
-    pub(super) fn idle_time(&self) -> Duration {
+    pub(super) fn idle_time(&self) -> StdDuration {
         if !self.advances.is_empty() {
-            return Duration::ZERO;
+            return StdDuration::ZERO;
         }
         let Some(present) = self.clock.present() else {
-            return Duration::MAX;
+            return StdDuration::MAX;
         };
         let Some(next) = self.live.next_event() else {
             return MAX_IDLE;
@@ -51,8 +51,8 @@ impl Simulation<'_> {
     }
 
     /// Accepts a request to advance. Simultaneous requests add up.
-    pub(super) fn queue_advance(&mut self, span: Span, reply: Reply<ClockState>) {
-        if span == Span::ZERO {
+    pub(super) fn queue_advance(&mut self, span: Duration, reply: Reply<ClockState>) {
+        if span == Duration::ZERO {
             reply.send(Ok(self.clock_state()));
             return;
         }
@@ -107,7 +107,7 @@ impl Simulation<'_> {
     /// The time that an abandoned request has not used yet never passes.
     fn drop_abandoned_advances(&mut self) {
         let mut from = self.live.now();
-        let mut dropped = Span::ZERO;
+        let mut dropped = Duration::ZERO;
         self.advances.retain_mut(|advance| {
             let remaining = advance.until.since(from);
             from = from.max(advance.until);

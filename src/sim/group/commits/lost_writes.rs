@@ -25,9 +25,9 @@ use crate::trial::{Part, Trial};
 #[derive(Debug, Default)]
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
-    /// Versions that the ledger takes for discarded, but that replicas keep, because what outranks
-    /// them is lost or of another term. By key and number: the weight of its commit, or 0 if no
-    /// measured one has followed.
+    /// Versions that the ledger takes for discarded, but that replicas keep, because what
+    /// supersedes them is lost or of another term. By key and number: the weight of its commit, or
+    /// 0 if no measured one has followed.
     kept: BTreeMap<(KeyId, u32), u64>,
     /// Whether the count needs versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
@@ -234,10 +234,10 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Records a new version that replicas keep despite its old timestamp. For example, the write with
-    /// the later timestamp was lost in a failover, so nothing supersedes this one.
+    /// Records a new version that replicas keep despite its old timestamp. For example, the write
+    /// with the later timestamp was lost in a failover, so nothing supersedes this one.
     pub(crate) fn note_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
-        if !self.spec.has_faults || self.commits.place(key, new).outranked_by().is_none() {
+        if !self.spec.has_faults || self.commits.place(key, new).superseded_by().is_none() {
             return;
         }
 
@@ -251,14 +251,14 @@ impl ReplicaGroup<'_> {
     }
 
     /// Counts whether a wrong clock makes replicas discard a measured write that commits.
-    pub(crate) fn count_outranked(
+    pub(crate) fn count_superseded(
         &mut self,
         key: KeyId,
         version: Version,
         weight: u64,
         tally: &mut NamespaceTally,
     ) {
-        let mut is_discarded = self.commits.place(key, version).outranked_by().is_some();
+        let mut is_discarded = self.commits.place(key, version).superseded_by().is_some();
         if let Some(kept) = self
             .commits
             .lost_writes
@@ -268,7 +268,7 @@ impl ReplicaGroup<'_> {
             *kept = weight;
             is_discarded = false;
         }
-        tally.outranked.count_times(is_discarded, weight);
+        tally.superseded.count_times(is_discarded, weight);
     }
 
     /// Checks at the end that the ledger still has the versions that
@@ -300,7 +300,7 @@ impl ReplicaGroup<'_> {
         };
         tally.lost_writes += self.commits.lost_writes.count(ledger, weight);
 
-        // After the last stretch of a sample, no write could have replaced them.
+        // After the last window of a sample, no write could have replaced them.
         let end = trial.traffic_until(duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);

@@ -3,9 +3,9 @@
 //! Once all replicas have a version, older ones live on only in caches and in messages. They are
 //! freed when the longest lifetime in the caches has passed, the longest fault, and a margin for
 //! messages. No margin suffices for all delays. So the ledger notices if a freed version is needed
-//! after all, and the trial is then repeated without freeing.
+//! after all, and the trial is then repeated without garbage collection.
 
-use edgelag_base::{Freeing, KeyId, KeyMap, Span, Time, Version};
+use edgelag_base::{Duration, GarbageCollection, KeyId, KeyMap, Time, Version};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Replicas;
 
@@ -15,19 +15,19 @@ use crate::oracle::FreedVersion;
 use crate::trial::Trial;
 
 /// The margin for reads and writes that are on their way.
-const MESSAGE_MARGIN: Span = Span::from_nanos(10_000_000_000);
+const MESSAGE_MARGIN: Duration = Duration::from_nanos(10_000_000_000);
 
-/// Freeing begins after this many commits, which take about a megabyte.
-const COMMITS_BEFORE_FREEING: u64 = 1 << 15;
+/// Garbage collection begins after this many commits, which take about a megabyte.
+const COMMITS_BEFORE_COLLECTION: u64 = 1 << 15;
 
 /// The longest random time to live is estimated from a thousand draws, but a trial has millions.
 const MARGIN_OF_RANDOM_TTL: f64 = 3.0;
 
 /// Decides when the old versions of each key are freed.
 pub(crate) struct Retention {
-    freeing: Freeing,
+    garbage_collection: GarbageCollection,
     /// How long a version is kept after it has left all replicas.
-    duration: Span,
+    duration: Duration,
     commits: u64,
     checkpoints: KeyMap<Checkpoint>,
 }
@@ -43,12 +43,12 @@ struct Checkpoint {
 /// What the retention of all namespaces has in common in a trial.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RetentionRules {
-    freeing: Freeing,
+    garbage_collection: GarbageCollection,
     /// The longest time for which a fault can hold up a message, or keep a cache from renewing its
     /// values.
-    longest_fault: Span,
+    longest_fault: Duration,
     loses_disks: bool,
-    simulated_span: Span,
+    simulated_span: Duration,
 }
 
 impl RetentionRules {
@@ -62,12 +62,12 @@ impl RetentionRules {
 
         let lengths = trial.faults.iter().map(|it| it.until.since(it.from));
         RetentionRules {
-            freeing: if needs_all {
-                Freeing::Never
+            garbage_collection: if needs_all {
+                GarbageCollection::Never
             } else {
-                trial.freeing
+                trial.garbage_collection
             },
-            longest_fault: lengths.max().unwrap_or(Span::ZERO),
+            longest_fault: lengths.max().unwrap_or(Duration::ZERO),
             loses_disks: case.faults.iter().any(|fault| fault.effect.loses_disk()),
             simulated_span: case.simulated_span(),
         }
@@ -86,15 +86,15 @@ impl Retention {
             return None;
         }
 
-        let margin = match rules.freeing {
-            Freeing::Never => return None,
-            Freeing::WhenLarge => MESSAGE_MARGIN + rules.longest_fault,
-            Freeing::Always => Span::ZERO,
+        let margin = match rules.garbage_collection {
+            GarbageCollection::Never => return None,
+            GarbageCollection::WhenLarge => MESSAGE_MARGIN + rules.longest_fault,
+            GarbageCollection::Always => Duration::ZERO,
         };
         let duration = time_in_caches(spec) + margin;
         if duration < rules.simulated_span {
             Some(Retention {
-                freeing: rules.freeing,
+                garbage_collection: rules.garbage_collection,
                 duration,
                 commits: 0,
                 checkpoints: KeyMap::default(),
@@ -112,7 +112,10 @@ impl Retention {
         oldest_at_replicas: impl Fn() -> Version,
     ) -> Option<Version> {
         self.commits += 1;
-        if !self.freeing.is_due(self.commits > COMMITS_BEFORE_FREEING) {
+        if !self
+            .garbage_collection
+            .is_due(self.commits > COMMITS_BEFORE_COLLECTION)
+        {
             return None;
         }
 
@@ -126,14 +129,14 @@ impl Retention {
 }
 
 /// How long caches can serve a value after it has left the replicas.
-fn time_in_caches(spec: &Namespace) -> Span {
-    let mut total = Span::ZERO;
+fn time_in_caches(spec: &Namespace) -> Duration {
+    let mut total = Duration::ZERO;
     for tier in spec.lifetimes() {
         let mut nanos = tier.max_until_renewal().as_nanos() as f64;
         if tier.random_ttl.is_some() {
             nanos *= MARGIN_OF_RANDOM_TTL;
         }
-        total += Span::from_nanos_f64(nanos) + tier.extra_on_error;
+        total += Duration::from_nanos_f64(nanos) + tier.extra_on_error;
     }
     total
 }

@@ -1,11 +1,11 @@
 //! Catch-up: replicas that were down or unreachable request the writes that they have missed.
 //!
 //! A replica sends a request (`request_missed`), its source responds (`send_missed`), the replica's
-//! servers store the writes in order (`receive_missed`), and it has caught up (`apply_missed`). Meanwhile,
-//! new writes may have to wait (`hold_back`). Writes whose lag is not over follow in further
-//! responses (`send_next_batch`).
+//! servers store the writes in order (`receive_missed`), and it has caught up (`apply_missed`).
+//! Meanwhile, new writes may have to wait (`hold_back`). Writes whose lag is not over follow in
+//! further responses (`send_next_batch`).
 
-use edgelag_base::{ReplicaIx, Span, Time};
+use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
 use edgelag_model::replication::{ExchangeKind, Message, Participant};
 
@@ -20,7 +20,7 @@ use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 
 /// Time between two requests for missed writes, while older writes are still on their way.
-const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);
+const REPEAT_AFTER: Duration = Duration::from_nanos(1_000_000_000);
 
 /// Round trips to open a connection for a log, before missed writes can be requested over it. After
 /// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round
@@ -130,14 +130,14 @@ impl ReplicaGroup<'_> {
         let mut delay = transit.delay;
         if connection == Connection::Closed && self.keeps_connections() {
             let round_trip = self.base_round_trip(context, replica, source);
-            delay += Span::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
+            delay += Duration::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
         }
         self.membership[replica].missed_until = context.now();
         self.schedule_request(context, replica, delay);
     }
 
     /// Lets a replica's request for missed writes reach its source `delay` from now.
-    fn schedule_request(&mut self, context: &mut Context, replica: ReplicaIx, delay: Span) {
+    fn schedule_request(&mut self, context: &mut Context, replica: ReplicaIx, delay: Duration) {
         self.membership[replica].open_request();
         self.schedule_change(context, delay, MembershipChange::RequestsMissed(replica));
     }
@@ -296,7 +296,7 @@ impl ReplicaHandler<'_, '_> {
         if transfer.unstored == 0 {
             self.group.schedule_change(
                 self.context,
-                Span::ZERO,
+                Duration::ZERO,
                 MembershipChange::StoredMissed(replica),
             );
         }

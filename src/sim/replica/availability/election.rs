@@ -3,7 +3,7 @@
 
 use rand::RngExt;
 
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{Duration, ReplicaIx};
 use edgelag_model::replication::Election;
 
 use crate::context::Context;
@@ -91,7 +91,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// The follower whose election timer expires first, and the time until it has its votes.
-    fn first_candidate(&self, context: &Context, rules: Election) -> Option<(Span, ReplicaIx)> {
+    fn first_candidate(&self, context: &Context, rules: Election) -> Option<(Duration, ReplicaIx)> {
         let (timer, candidate) = self
             .placement
             .replicas()
@@ -99,7 +99,7 @@ impl ReplicaGroup<'_> {
             .map(|replica| (self.election_timer(context, replica, rules), replica))
             .min()?;
 
-        let mut round_trips: Vec<Span> = self
+        let mut round_trips: Vec<Duration> = self
             .reachable_voters(context, candidate, rules)
             .map(|voter| self.base_round_trip(context, candidate, voter))
             .collect();
@@ -108,7 +108,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// The time from the loss of the leader until a follower asks for votes.
-    fn election_timer(&self, context: &Context, follower: ReplicaIx, rules: Election) -> Span {
+    fn election_timer(&self, context: &Context, follower: ReplicaIx, rules: Election) -> Duration {
         // By name, so that the order of the list of replicas decides nothing.
         let location = self.placement.at[follower];
         let earlier = &self.placement.at[..follower.index()];
@@ -121,7 +121,7 @@ impl ReplicaGroup<'_> {
             .substream(context.now().label());
 
         let jitter = stream.rng().random_range(0..=rules.timeout.as_nanos());
-        rules.timeout + Span::from_nanos(jitter)
+        rules.timeout + Duration::from_nanos(jitter)
     }
 
     /// The replica that leads after an election that ends now; `None` if the candidate has failed.

@@ -1,6 +1,6 @@
 //! Changes of the state of replicas, and their consequences.
 
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{Duration, ReplicaIx};
 
 use crate::context::Context;
 use crate::event::{Event, MembershipChange};
@@ -111,7 +111,7 @@ impl ReplicaGroup<'_> {
     pub(super) fn schedule_change(
         &self,
         context: &mut Context,
-        delay: Span,
+        delay: Duration,
         change: MembershipChange,
     ) {
         let event = Event::Membership(self.index, change);

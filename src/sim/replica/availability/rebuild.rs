@@ -1,7 +1,7 @@
 //! Rebuilding: a replica that has lost its disk copies the data of the other replicas before it
 //! serves requests again. A leader then begins a new term, because it may lack what it had before.
 
-use edgelag_base::{ReplicaIx, Span};
+use edgelag_base::{Duration, ReplicaIx};
 
 use crate::budget::RepeatingTimer;
 use crate::context::Context;
@@ -11,7 +11,7 @@ use crate::oracle::Loss;
 use crate::replica::ReplicaHandler;
 
 /// A replica that can reach no source retries after this time.
-const RETRY_AFTER: Span = Span::from_nanos(1_000_000_000);
+const RETRY_AFTER: Duration = Duration::from_nanos(1_000_000_000);
 
 impl ReplicaGroup<'_> {
     /// Lets a primary continue without the data that it has lost, if the policy does so. Returns
@@ -42,7 +42,7 @@ impl ReplicaGroup<'_> {
 
     /// One round trip to the nearest reachable replica that has its data; `None` if the replica has
     /// to wait for one.
-    fn rebuild_duration(&self, context: &Context, replica: ReplicaIx) -> Option<Span> {
+    fn rebuild_duration(&self, context: &Context, replica: ReplicaIx) -> Option<Duration> {
         let location = self.placement.at[replica];
         let mut is_data_left = false;
         for &other in &self.spec.placement.nearest[location] {
@@ -62,7 +62,7 @@ impl ReplicaGroup<'_> {
         if is_data_left && context.now() < context.trial.case.duration {
             None
         } else {
-            Some(Span::ZERO)
+            Some(Duration::ZERO)
         }
     }
 }

@@ -4,7 +4,7 @@
 use indoc::indoc;
 use snapbox::str;
 
-use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, RngStream, Time};
 use edgelag_model::case::{Case, Stream};
 use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario as scenario;
@@ -64,7 +64,7 @@ fn daily_traffic_follows_local_solar_time() {
         let mut hours = [0.0f64; 24];
         for at in instants(
             process,
-            RngStream::of_trial(7, 0).named(name),
+            RngStream::for_trial(7, 0).named(name),
             case.duration,
         ) {
             let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
@@ -95,7 +95,7 @@ fn arrivals_follow_hourly_weights() {
     let scenario = load(&three_cities(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
-    let all = instants(process, RngStream::of_trial(8, 0), case.duration);
+    let all = instants(process, RngStream::for_trial(8, 0), case.duration);
     let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
 
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
@@ -104,7 +104,7 @@ fn arrivals_follow_hourly_weights() {
 
     // The first arrivals come eight and a half hours after the start at 0:34, so a duration of one
     // hour has none.
-    let one_hour = Time::ZERO + Span::from_nanos(3_600 * 1_000_000_000);
+    let one_hour = Time::ZERO + Duration::from_nanos(3_600 * 1_000_000_000);
     assert_eq!(process.per_second(one_hour), 0.0);
 }
 

@@ -2,7 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_base::{Failure, Span};
+use edgelag_base::{Duration, Failure};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::Observations;
 use edgelag_sim::{Record, record_trial};
@@ -85,7 +85,7 @@ fn replay(text: &str, operations: &[Operation]) -> Replayed {
     }
 }
 
-fn latency(record: &Record) -> Span {
+fn latency(record: &Record) -> Duration {
     record.ended().since(record.begun)
 }
 
@@ -206,7 +206,7 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
 
         let records = replay(&world("100ms", "['a', 'b']", &policy), &operations).records;
         assert_eq!(behind(&records), [1, 0, 1, 0], "{seconds} s");
-        assert_eq!(latency(&records[1]), Span::from_nanos(100_000_000));
+        assert_eq!(latency(&records[1]), Duration::from_nanos(100_000_000));
     }
 }
 
@@ -282,8 +282,8 @@ fn a_restarted_replica_catches_up_over_a_new_connection() {
         let records = replay(&world("100ms", "['a', 'b', 'c']", &policy), &operations).records;
 
         assert_eq!(behind(&records), [missed, 0]);
-        assert_eq!(latency(&records[1]), Span::from_nanos(nanos));
-        assert_eq!(latency(&records[2]), Span::ZERO);
+        assert_eq!(latency(&records[1]), Duration::from_nanos(nanos));
+        assert_eq!(latency(&records[2]), Duration::ZERO);
     }
 }
 
@@ -377,9 +377,9 @@ fn a_fast_clock_gives_newer_timestamps() {
 
     let Replayed { trial, records } = replay(&world("0s", "['a', 'b']", clock), &operations);
 
-    let outranked = trial.namespaces[0].outranked;
-    assert_eq!(outranked.hits, 1);
-    assert_eq!(outranked.of, 3);
+    let superseded = trial.namespaces[0].superseded;
+    assert_eq!(superseded.hits, 1);
+    assert_eq!(superseded.of, 3);
     assert_eq!(records[2].version(), records[0].version());
     assert_eq!(records[4].version(), records[3].version());
 }
@@ -479,7 +479,7 @@ fn a_hedge_goes_to_another_location() {
 
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
     let records = replay(&text, &[get(50.0, "a", "x")]).records;
-    assert_eq!(latency(&records[0]), Span::from_nanos(400_000_000));
+    assert_eq!(latency(&records[0]), Duration::from_nanos(400_000_000));
 }
 
 /// Answers to reads take 70 ms from c to a, and no time to b.
@@ -492,8 +492,11 @@ fn a_link_has_its_own_delay_for_answers() {
         legs.response = '70ms'"};
     let text = world("0s", "['c']", &format!("replication.single = {{}}\n{link}"));
     let records = replay(&text, &[get(1.0, "a", "x"), get(2.0, "b", "x")]).records;
-    let latencies: Vec<Span> = records.iter().map(latency).collect();
-    assert_eq!(latencies, [Span::from_nanos(70_000_000), Span::ZERO]);
+    let latencies: Vec<Duration> = records.iter().map(latency).collect();
+    assert_eq!(
+        latencies,
+        [Duration::from_nanos(70_000_000), Duration::ZERO]
+    );
 }
 
 /// Three of four voters are a majority: a write in a waits for c or d, to which requests take
@@ -508,7 +511,7 @@ fn half_of_the_voters_are_no_majority() {
     let text =
         world("0s", "['a', 'b', 'c', 'd']", &consensus).replace("c = {} }", "c = {}, d = {} }");
     let records = replay(&text, &[set(10.0, "a", "x")]).records;
-    assert_eq!(latency(&records[0]), Span::from_nanos(100_000_000));
+    assert_eq!(latency(&records[0]), Duration::from_nanos(100_000_000));
 }
 
 /// The upper cache got the value at 1 s, so the edge cache in b, which gets it at 6 s, keeps it
@@ -570,7 +573,7 @@ fn a_write_commits_at_its_commit_time_wherever_the_replicas_are() {
         let records = replay(&world(rtt, "['a', 'b']", policy), &operations).records;
         assert_eq!(
             latency(&records[0]),
-            Span::from_nanos(expected * 1_000_000),
+            Duration::from_nanos(expected * 1_000_000),
             "{rtt}"
         );
     }

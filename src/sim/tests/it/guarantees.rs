@@ -3,7 +3,7 @@
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
 
-use edgelag_base::{KeyId, LocationIx, PopulationIx, Span, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, PopulationIx, Time};
 use edgelag_sim::oracle::{
     ClientId, Guarantee, SessionOp, ViolatedGuarantees, find_violations, find_violations_within,
 };
@@ -39,7 +39,7 @@ fn random_history(shape: Shape, seed: u64) -> Vec<SessionOp> {
             written_at.partition_point(|&at| at < as_of) + usize::from(rng.random_bool(0.05))
         };
 
-        let begun = Time::ZERO + Span::from_nanos(position + rng.random_range(0..4));
+        let begun = Time::ZERO + Duration::from_nanos(position + rng.random_range(0..4));
         history.push(SessionOp {
             client: ClientId {
                 population: PopulationIx(0),
@@ -50,7 +50,7 @@ fn random_history(shape: Shape, seed: u64) -> Vec<SessionOp> {
             key: KeyId(key),
             rank: rank as u32,
             begun,
-            ended: begun + Span::from_nanos(rng.random_range(1..8)),
+            ended: begun + Duration::from_nanos(rng.random_range(1..8)),
         });
     }
 

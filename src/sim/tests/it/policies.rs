@@ -13,7 +13,7 @@ use edgelag_test_support::generator::{
 };
 use edgelag_test_support::lab::count_stale;
 
-use crate::laws::{assert_no_staler, stale_reads_of};
+use crate::properties::{assert_no_staler, stale_reads_of};
 
 /// Scenarios of any policy, with outages in half of them and other faults in half of them.
 fn failing() -> Scenarios {

@@ -74,7 +74,7 @@ fn writes_may_come_a_century_after_the_end() {
 
 /// Asserts that a limit of 50,000 timers stops a trial in every execution, with this advice.
 #[track_caller]
-fn assert_stopped_with(remedy: &str, system: &str, faults: &str) {
+fn assert_stopped_with(fix: &str, system: &str, faults: &str) {
     let scenario = load(&formatdoc! {"
         duration = '1000h'
         limits.timers = 50000
@@ -98,7 +98,7 @@ fn assert_stopped_with(remedy: &str, system: &str, faults: &str) {
         record_trial(case, 0).map(drop),
     ] {
         let error = result.expect_err(system).to_string();
-        assert!(error.contains(remedy), "{system}: {error}");
+        assert!(error.contains(fix), "{system}: {error}");
     }
 }
 
@@ -108,18 +108,18 @@ fn every_repeating_timer_is_limited() {
     let cut_off = cut_off("1000h");
     for key in ["hints.retry", "anti_entropy.every"] {
         let system = format!("replication.quorum = {{ r = 1, w = 2, {key} = '1us' }}");
-        let remedy = format!("lengthen `namespace.kv.replication.quorum.{key}`");
-        assert_stopped_with(&remedy, &system, &cut_off);
+        let fix = format!("lengthen `namespace.kv.replication.quorum.{key}`");
+        assert_stopped_with(&fix, &system, &cut_off);
     }
 
-    let remedy = "lengthen `namespace.kv.replication.gossip.every`";
-    assert_stopped_with(remedy, "replication.gossip.every = '100ns'", "");
+    let fix = "lengthen `namespace.kv.replication.gossip.every`";
+    assert_stopped_with(fix, "replication.gossip.every = '100ns'", "");
 
     let quorum = "replication.quorum = { r = 1, w = 1 }";
     for tier in ["local", "edge"] {
         let system = format!("{quorum}\ncache.{tier} = {{ ttl = '1h', refresh_every = '1ms' }}");
-        let remedy = format!("lengthen `namespace.kv.cache.{tier}.refresh_every`");
-        assert_stopped_with(&remedy, &system, "");
+        let fix = format!("lengthen `namespace.kv.cache.{tier}.refresh_every`");
+        assert_stopped_with(&fix, &system, "");
     }
 
     assert_stopped_with("shorten the faults", quorum, &(cut_off + LOST_DISK));

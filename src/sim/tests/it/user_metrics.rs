@@ -1,6 +1,6 @@
 //! Metrics in the terms of users, counted again from the history of a trial.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{History, Record, Status};
 use edgelag_test_support::lab::{first_history, load, run};
@@ -73,7 +73,7 @@ fn shares_match_the_history() {
 fn read_backs_match_the_history() {
     let found = run(USERS);
     let history = history();
-    let after = Span::from_nanos(1_000_000_000);
+    let after = Duration::from_nanos(1_000_000_000);
 
     let case = &load(USERS).cases[0];
     let is_editor = |record: &Record| case.populations[record.client.population].step.is_some();

@@ -108,7 +108,7 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
         grade,
         heading: format!("{judgement}: you predicted {}.", figure.unit.write(number)),
         remarks,
-        chart: Some(Drawing::of(comparison(figure, number))),
+        chart: Some(Drawing::new(comparison(figure, number))),
     })
 }
 
@@ -157,5 +157,5 @@ fn comparison(figure: &LessonFigure, prediction: f64) -> Chart {
         number,
         text: figure.unit.write(number),
     });
-    Chart::of_bars("Your prediction and the answer", bars)
+    Chart::for_bars("Your prediction and the answer", bars)
 }

@@ -66,7 +66,7 @@ pub(super) struct Drawing {
 }
 
 impl Drawing {
-    pub(super) fn of(chart: Chart) -> Drawing {
+    pub(super) fn new(chart: Chart) -> Drawing {
         Drawing {
             svg: chart.to_element(),
             title: chart.title,
@@ -120,14 +120,15 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
                 .all(|check| status_in_lesson(check) == Status::Pass),
             goals: checks.map(|check| GoalLine::new(lesson, check)).collect(),
             text: bundle.scenario.merged_toml.clone(),
-            chart: chart.or(diagram).map(Drawing::of),
+            chart: chart.or(diagram).map(Drawing::new),
             verdict: bundle.summary(&decision, Extent::Usual).lines,
             formula: formula(lesson, &results),
         }
     }))
 }
 
-/// A lesson asks students to make something vanish from its own experiment, not to prove it impossible.
+/// A lesson asks students to make something vanish from its own experiment, not to prove it
+/// impossible.
 fn status_in_lesson(check: &Check) -> Status {
     let is_exact = check.goal.operator == Operator::Equal;
     match check.doubt {

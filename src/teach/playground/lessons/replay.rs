@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{KeyId, Span, Time};
+use edgelag_base::{Duration, KeyId, Time};
 use edgelag_explain::ReadSelector;
 use edgelag_model::case::Case;
 
@@ -16,7 +16,7 @@ impl Lesson {
     pub(crate) fn selector(&self) -> RecordingSelector {
         let at = self
             .explained_ns
-            .map(|it| Time::ZERO + Span::from_nanos(it));
+            .map(|it| Time::ZERO + Duration::from_nanos(it));
         RecordingSelector {
             read: Some(ReadSelector {
                 at,
@@ -32,7 +32,7 @@ impl Lesson {
         let namespace = case
             .namespace_indices()
             .find(|&it| case.namespaces[it].name == story.namespace);
-        let time = |nanos: i64| Time::ZERO + Span::from_nanos(nanos.max(0) as u64);
+        let time = |nanos: i64| Time::ZERO + Duration::from_nanos(nanos.max(0) as u64);
 
         Ok(RecordingSelector {
             key: namespace.map(|it| (it, KeyId(story.key))),

@@ -3,7 +3,7 @@
 
 use indoc::indoc;
 
-use edgelag_base::{KeyId, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::oracle::Cause;
@@ -18,7 +18,7 @@ use edgelag_test_support::lab::{load, load_with_file};
 const KEY: (NamespaceIx, KeyId) = (NamespaceIx(0), KeyId(0));
 
 fn at(millis: u64) -> Time {
-    Time::ZERO + Span::from_nanos(millis * 1_000_000)
+    Time::ZERO + Duration::from_nanos(millis * 1_000_000)
 }
 
 fn record_between(case: &Case, from: Time, until: Time) -> Recording {

@@ -31,7 +31,7 @@ fn failures_are_those_during_the_fault() {
     for check in &checks[..2] {
         assert_eq!(check.status, Status::Fail);
         assert_between(check, 55.0 / 60.0, 0.946);
-        assert_eq!(value_of(check).phase, Some(Phase::of_all(Stage::During)));
+        assert_eq!(value_of(check).phase, Some(Phase::for_all(Stage::During)));
     }
 
     assert_eq!(checks[2].status, Status::Pass);

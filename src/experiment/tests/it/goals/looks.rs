@@ -46,7 +46,7 @@ fn error_rates(analyses: InterimAnalyses) -> ErrorRates {
     let mut wrong_goals = 0;
     let mut wrong_comparisons = 0;
     for run in 0..RUNS {
-        let mut rng = RngStream::of_trial(run, 0).rng();
+        let mut rng = RngStream::for_trial(run, 0).rng();
         let first_series = series(&mut rng);
         let second_series = series(&mut rng);
 

@@ -3,7 +3,7 @@
 
 use indoc::formatdoc;
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_explain::{FlowExplanation, RecordedTrial, Why, WhyQuery, check_recordable};
 use edgelag_model::case::Break;
 use edgelag_scenario::Scenario;
@@ -292,7 +292,7 @@ struct Variant {
 }
 
 impl Variant {
-    fn of(text: &'static str, settings: Vec<&'static str>) -> Variant {
+    fn new(text: &'static str, settings: Vec<&'static str>) -> Variant {
         Variant { text, settings }
     }
 }
@@ -314,14 +314,14 @@ fn variants() -> Vec<Variant> {
     let outage = vec![OUTAGE[0], "client.visitors.steps.2.keys=3"];
 
     vec![
-        Variant::of(DEPLOYMENT, vec![]),
-        Variant::of(DEPLOYMENT, several_keys),
-        Variant::of(DEPLOYMENT, overlapping),
-        Variant::of(DEPLOYMENT, same_key),
-        Variant::of(DEPLOYMENT, WRONG_ORDER.to_vec()),
-        Variant::of(DEPLOYMENT, outage),
-        Variant::of(SIGNUP, vec!["client.signup.sessions.users=5"]),
-        Variant::of(ONE_NAMESPACE, vec![]),
+        Variant::new(DEPLOYMENT, vec![]),
+        Variant::new(DEPLOYMENT, several_keys),
+        Variant::new(DEPLOYMENT, overlapping),
+        Variant::new(DEPLOYMENT, same_key),
+        Variant::new(DEPLOYMENT, WRONG_ORDER.to_vec()),
+        Variant::new(DEPLOYMENT, outage),
+        Variant::new(SIGNUP, vec!["client.signup.sessions.users=5"]),
+        Variant::new(ONE_NAMESPACE, vec![]),
     ]
 }
 
@@ -423,7 +423,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
     );
 
     if let Some(age) = flow.flow().keep_needed
-        && age > Span::ZERO
+        && age > Duration::ZERO
     {
         assert!(
             newer.write.unwrap().committed + age <= newer.operation.ended(),

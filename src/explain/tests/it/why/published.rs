@@ -294,7 +294,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
         };
         let reads: Vec<Explanation> = picks
             .into_iter()
-            .map(|pick| Explanation::of(&trial_context, &history, pick))
+            .map(|pick| Explanation::new(&trial_context, &history, pick))
             .collect();
         let why = Why {
             scenario: "case",

@@ -57,7 +57,9 @@ const CLAIMS: &[Claim] = &[
     Claim {
         form: "Version {older} had committed before this write began, but {} So replicas discard \
                version {newer}.",
-        holds: |witness, said| witness.outranks(number_in(said["older"]), number_in(said["newer"])),
+        holds: |witness, said| {
+            witness.supersedes(number_in(said["older"]), number_in(said["newer"]))
+        },
     },
     Claim {
         form: "Replicas stored version {version} or newer: {replicas}.",
@@ -335,7 +337,7 @@ impl Witness<'_> {
         older < newer && after_newer.any(|(number, at)| number == older && instant(at) == time)
     }
 
-    fn outranks(&self, older: u32, newer: u32) -> bool {
+    fn supersedes(&self, older: u32, newer: u32) -> bool {
         let (Some(first), Some(second)) = (self.write(older), self.write(newer)) else {
             return false;
         };
@@ -660,7 +662,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
     };
 
     for pick in picks {
-        let reads = [Explanation::of(&trial_context, &history, pick)];
+        let reads = [Explanation::new(&trial_context, &history, pick)];
         let why = Why {
             scenario: "case",
             trial_context,
@@ -673,7 +675,7 @@ fn assert_stories_hold(sample: &Sample, counts: &mut Counts) {
 }
 
 #[track_caller]
-fn assert_law(scenarios: &Scenarios, cases: usize, expected: &[&str]) {
+fn assert_property(scenarios: &Scenarios, cases: usize, expected: &[&str]) {
     let mut counts = Counts::new();
     scenarios.check(cases, |sample| assert_stories_hold(sample, &mut counts));
 
@@ -709,7 +711,7 @@ fn statements_about_versions_hold_under_any_policy() {
         "answers from",
         "wrong_clock",
     ];
-    assert_law(&scenarios, 150, &expected);
+    assert_property(&scenarios, 150, &expected);
 }
 
 #[test]
@@ -730,5 +732,5 @@ fn statements_about_versions_hold_in_failovers() {
         "promotion",
         "lost_write",
     ];
-    assert_law(&scenarios, 150, &expected);
+    assert_property(&scenarios, 150, &expected);
 }

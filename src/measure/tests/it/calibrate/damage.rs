@@ -1,4 +1,5 @@
-//! The law of damaged files. If one line in ten is damaged, a file of any format is refused, or:
+//! The property of damaged files. If one line in ten is damaged, a file of any format is refused,
+//! or:
 //!
 //! - each line is read, or reported as skipped;
 //! - no rate changes by more than a fifth, unless there is a new warning;
@@ -136,7 +137,7 @@ struct Calibration {
 
 impl Calibration {
     /// `None` if the file cannot be read.
-    fn of(name: &str, text: &str) -> Option<Calibration> {
+    fn new(name: &str, text: &str) -> Option<Calibration> {
         let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration).ok()?;
         let mut calibration = Calibration {
             lines: file.lines().clone(),
@@ -218,7 +219,7 @@ fn changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec
     changes
 }
 
-/// How the account of the lines of a damaged `text` breaks the law.
+/// How the account of the lines of a damaged `text` breaks the property.
 fn faults_of_account(text: &str, damaged: &Calibration, destroyed: usize) -> Vec<String> {
     let mut faults = Vec::new();
     let lines = &damaged.lines;
@@ -264,13 +265,13 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
 fn damage_to_one_line_in_ten_is_harmless_or_reported() {
     let mut faults = Vec::new();
     for (name, text) in specimens() {
-        let intact = Calibration::of(name, &text).expect(name);
+        let intact = Calibration::new(name, &text).expect(name);
         assert_eq!(intact.lines.unreadable(), 0, "{name}");
 
         for damage in &DAMAGES {
             for first in 0..STEP.min(text.lines().count()) {
                 let damaged_text = damage.of_text(&text, first);
-                let Some(damaged) = Calibration::of(name, &damaged_text) else {
+                let Some(damaged) = Calibration::new(name, &damaged_text) else {
                     continue;
                 };
                 let destroyed = match damage.effect {
@@ -289,7 +290,8 @@ fn damage_to_one_line_in_ten_is_harmless_or_reported() {
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
-/// To refuse everything would obey the law, and so would a result in which the test finds nothing.
+/// To refuse everything would obey the property, and so would a result in which the test finds
+/// nothing.
 #[test]
 fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
     let mut with_rates = 0;
@@ -300,8 +302,8 @@ fn a_log_with_some_foreign_lines_still_gives_its_numbers() {
             continue;
         }
 
-        let intact = Calibration::of(name, &text).expect(name);
-        let damaged = Calibration::of(name, &DAMAGES[0].of_text(&text, 5)).expect(name);
+        let intact = Calibration::new(name, &text).expect(name);
+        let damaged = Calibration::new(name, &DAMAGES[0].of_text(&text, 5)).expect(name);
         assert!(!damaged.typical_times.is_empty(), "{name}");
         assert_eq!(changes(&intact.rates, &damaged.rates), [""; 0], "{name}");
         with_rates += usize::from(!damaged.rates.is_empty());

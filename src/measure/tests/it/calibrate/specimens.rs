@@ -1,4 +1,4 @@
-//! Intact files of every format, for laws that must hold for all of them.
+//! Intact files of every format, for properties that must hold for all of them.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

@@ -1,7 +1,7 @@
 //! Eviction policies, compared with an independent program and with their invariants.
 
 mod independent;
-mod laws;
+mod properties;
 mod traces;
 
 use edgelag_base::{Bytes, KeyId, NamespaceIx};

@@ -63,7 +63,7 @@ fn drawn(name: &'static str, draw: fn(&mut Rng) -> Vec<u32>) -> Trace {
 }
 
 fn rng(name: &str) -> Rng {
-    RngStream::of_trial(2026, 0).named(name).rng()
+    RngStream::for_trial(2026, 0).named(name).rng()
 }
 
 /// Draws from 2,000 objects with Zipf popularity.

@@ -37,7 +37,7 @@ pub(crate) struct Tables(BTreeMap<String, Vec<u8>>);
 
 impl Tables {
     #[track_caller]
-    pub(crate) fn of(text: &str) -> Tables {
+    pub(crate) fn new(text: &str) -> Tables {
         Tables::with_file(text, "")
     }
 
@@ -47,7 +47,7 @@ impl Tables {
         let scenario = load_with_file(text, file);
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
             .expect("one thread can be started");
-        let results = experiment::Results::of(&outcomes);
+        let results = experiment::Results::new(&outcomes);
         let report = Bundle {
             name: "case",
             ..Bundle::new(&scenario, &results)

@@ -58,7 +58,7 @@ fn two_sites(first: &str, second: &str) -> ScenarioText {
         .table("site.second", second)
 }
 
-/// Law: two tables that set different parts of a location equal one table that sets both.
+/// Property: two tables that set different parts of a location equal one table that sets both.
 #[test]
 fn tables_of_one_site_add_up() {
     let parts = [

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rand::RngExt;
 
-use edgelag_base::{Failure, Freeing, KeyId, Rng, RngStream, Span, Time, Version};
+use edgelag_base::{Duration, Failure, GarbageCollection, KeyId, Rng, RngStream, Time, Version};
 use edgelag_model::cache::{
     Action, Cache, Change, Decision, Demand, Fill, Input, Rules, Setup, Snapshot, TierSpec,
 };
@@ -13,7 +13,7 @@ use edgelag_model::case::Namespace;
 use edgelag_test_support::generator::{Feature, Scenarios};
 
 const KEY: KeyId = KeyId(0);
-const NANOSECOND: Span = Span::from_nanos(1);
+const NANOSECOND: Duration = Duration::from_nanos(1);
 
 /// One cache on a random walk through its inputs.
 struct Walk<'a> {
@@ -52,7 +52,7 @@ impl Walk<'_> {
     }
 
     fn step(&mut self) {
-        self.now = self.now + Span::from_nanos(self.rng.random_range(0..=self.pace));
+        self.now = self.now + Duration::from_nanos(self.rng.random_range(0..=self.pace));
         let input = match self.rng.random_range(0..12) {
             0 => Input::Purged,
             1 => Input::Evicted,
@@ -120,11 +120,11 @@ fn check(property: impl Fn(&mut Walk)) {
 
     scenarios.check(150, |sample| {
         let case = sample.case();
-        let stream = RngStream::of_trial(case.seed, 0);
+        let stream = RngStream::for_trial(case.seed, 0);
         let setup = Setup {
             ttl_stream: stream.substream(0),
             timer_stream: stream.substream(1),
-            freeing: Freeing::Always,
+            garbage_collection: GarbageCollection::Always,
             one_key_at_a_time: false,
         };
 
@@ -152,10 +152,10 @@ fn a_decision_is_constant_until_it_ends() {
         for (from, decision) in walk.future() {
             let last = decision
                 .holds_until
-                .min(from + Span::from_nanos(100 * walk.pace))
+                .min(from + Duration::from_nanos(100 * walk.pace))
                 .earlier_by(NANOSECOND);
             let between =
-                from + Span::from_nanos(walk.rng.random_range(0..=last.since(from).as_nanos()));
+                from + Duration::from_nanos(walk.rng.random_range(0..=last.since(from).as_nanos()));
             assert_eq!(walk.decide(between), decision);
             assert_eq!(walk.decide(last), decision);
         }
@@ -179,12 +179,12 @@ fn no_entry_outlives_its_declared_lifetime() {
         let lifetimes = walk.options.lifetimes();
         let age_at = |snapshot: Snapshot, at: Time| {
             at.since(walk.arrivals[snapshot.version.number() as usize])
-                .min(Span::MAX)
+                .min(Duration::MAX)
         };
         // The declared maximum of a random TTL is only an estimate.
         let tail = lifetimes
             .random_ttl
-            .map_or(Span::ZERO, |ttl| ttl.rare(1e9) - ttl.longest);
+            .map_or(Duration::ZERO, |ttl| ttl.rare(1e9) - ttl.longest);
 
         for (_, decision) in walk.future() {
             if let Some(hit) = decision.action.hit() {

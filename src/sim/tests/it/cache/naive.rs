@@ -156,7 +156,7 @@ fn poll_until(caches: &mut [Cache], now: f64, current: u64) {
 
 /// Simulates two million operations. Only the first cache can have a timer.
 pub(super) fn simulate(tiers: &[Rules], reads_per_second: f64, writes_per_second: f64) -> Shares {
-    let mut rng = RngStream::of_trial(1, 0).rng();
+    let mut rng = RngStream::for_trial(1, 0).rng();
     let mut caches = Vec::new();
     for &rules in tiers {
         caches.push(Cache {

@@ -2,7 +2,7 @@
 
 use rand::RngExt;
 
-use edgelag_base::{LocationIx, RngStream, Span, Time};
+use edgelag_base::{Duration, LocationIx, RngStream, Time};
 use edgelag_model::conflicts::{Clocks, ConflictsSpec};
 use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{Finding, agrees, run};
@@ -97,22 +97,23 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
     const PAIRS: u32 = 400_000;
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
-    let duration = Time::ZERO + Span::from_nanos(10_000_000_000);
+    let duration = Time::ZERO + Duration::from_nanos(10_000_000_000);
     let [here, there] = [LocationIx(0), LocationIx(1)];
 
     let mut lost = 0;
     for pair in 0..PAIRS {
-        let rng_stream = RngStream::of_trial(9, 0).substream(pair.into());
+        let rng_stream = RngStream::for_trial(9, 0).substream(pair.into());
         let offsets = [rng_stream.named("a"), rng_stream.named("b")].into_iter();
         let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, duration, std::iter::empty())
             .expect("they order writes");
 
-        let first = Time::ZERO + Span::from_nanos(5_000_000_000);
-        let second = first + Span::from_nanos(gap_nanos(rng_stream));
+        let first = Time::ZERO + Duration::from_nanos(5_000_000_000);
+        let second = first + Duration::from_nanos(gap_nanos(rng_stream));
         lost += u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
     }
 
-    // A share of independent pairs. Timestamps are rounded to microseconds, which has little effect.
+    // A share of independent pairs. Timestamps are rounded to microseconds, which has little
+    // effect.
     let found = f64::from(lost) / f64::from(PAIRS);
     let error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
     assert!(
@@ -148,12 +149,12 @@ fn superseded_writes(rule: &str, rtt: &str) -> u64 {
             "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
         );
     let found = run(&text.text());
-    found.each(|tally| tally.outranked.hits).sum::<u64>()
+    found.each(|tally| tally.superseded.hits).sum::<u64>()
 }
 
 /// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
-/// physical clocks some writes are outranked when issued. Hybrid clocks continue from the
-/// timestamps they have received, so no write is outranked by one that its node had seen.
+/// physical clocks some writes are superseded when issued. Hybrid clocks continue from the
+/// timestamps they have received, so no write is superseded by one that its node had seen.
 #[test]
 fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
     assert!(superseded_writes("clock", "0s") > 0);

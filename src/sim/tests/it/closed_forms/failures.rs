@@ -72,7 +72,7 @@ fn retries_that_never_occurred_have_an_upper_bound() {
 
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let goals = experiment::Results::of(&outcomes)
+    let goals = experiment::Results::new(&outcomes)
         .assessments
         .remove(0)
         .checks;

@@ -37,7 +37,7 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
 
 /// The first time in a trial at which two faults are in progress, or else the duration.
 fn first_overlap(case: &Case, trial: u32) -> Time {
-    let rng_stream = RngStream::of_trial(1, trial);
+    let rng_stream = RngStream::for_trial(1, trial);
     let mut changes = Vec::new();
     for (number, fault) in (0u16..).zip(&case.faults) {
         let own_stream = rng_stream.substream(number.into());
@@ -195,8 +195,8 @@ fn a_cold_cache_causes_an_origin_surge() {
     let surge = found.figure("*", "origin_surge", "mean");
     assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
 
-    // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal to
-    // them after 6.9 s.
+    // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal
+    // to them after 6.9 s.
     let recovery = found.figure("*", "recovery", "max").value;
     assert!((2.9..=6.9).contains(&recovery), "{recovery}");
     assert_eq!(found.figure("*", "recovered", "rate").value, 1.0);
@@ -264,7 +264,7 @@ fn a_goal_on_recovery_is_missed_without_recovery() {
 
     let scenario = load(&text.text());
     let outcomes = lab::outcomes(&scenario);
-    let results = experiment::Results::of(&outcomes);
+    let results = experiment::Results::new(&outcomes);
     let summary = &results.summary;
     let recovered = summary.find("store", "*", "recovered", "rate").unwrap();
     let median = summary.find("store", "*", "recovery", "p50").unwrap();

@@ -1,6 +1,6 @@
 //! Writes that are lost when a primary with asynchronous backups loses its disk.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_sim::Record;
 use edgelag_sim::oracle::Cause;
 use edgelag_test_support::lab::{Finding, agrees, agrees_within, first_history, load, run};
@@ -20,7 +20,7 @@ const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, start = '
 const OUTAGE: &str = "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
 
 fn at(millis: u64) -> Time {
-    Time::ZERO + Span::from_nanos(millis * 1_000_000)
+    Time::ZERO + Duration::from_nanos(millis * 1_000_000)
 }
 
 /// The operations of the first trial.

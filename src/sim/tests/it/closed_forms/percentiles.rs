@@ -82,7 +82,7 @@ fn measured_round_trips_leave_other_pairs_alone() {
 
 /// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms.
 /// Between users and an upper cache, between the coordinator and a replica, and between a cache and
-/// its store, the law is the same.
+/// its store, the distribution is the same.
 #[test]
 #[ignore = "slow"]
 fn a_request_and_its_answer_take_a_measured_round_trip() {

@@ -125,16 +125,20 @@ fn mean_waits_match_pollaczek_khinchine() {
     let gamma = "gamma = { shape = 2, mean = '1ms' }";
     let lognormal = "lognormal = { median = '606531ns', sigma = 1 }";
 
-    for (law, mean_wait) in [
+    for (distribution, mean_wait) in [
         (constant, 1.166_666_666_666_666_5),
         (gamma, 1.749_999_999_999_999_6),
         (lognormal, 3.171_328_799_868_885_3),
         (&mixture, 5.833_333_333_333_332),
     ] {
-        let found = station(700.0, 252, &format!("servers = 1, service = {{ {law} }}"));
-        agrees(law, wait(&found, "mean"), mean_wait);
+        let found = station(
+            700.0,
+            252,
+            &format!("servers = 1, service = {{ {distribution} }}"),
+        );
+        agrees(distribution, wait(&found, "mean"), mean_wait);
         agrees("share that waits", found.waits("here"), 0.7);
-        if law == constant {
+        if distribution == constant {
             agrees_in_resolution("p99 of M/D/1", wait(&found, "p99"), 6.485_499_428_958_139);
         }
     }
@@ -163,11 +167,11 @@ fn a_full_queue_rejects_requests() {
 #[test]
 #[ignore = "slow"]
 fn requests_do_not_wait_for_free_servers() {
-    for law in [
+    for distribution in [
         r#"constant = "2s""#,
         r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
     ] {
-        let servers = format!("servers = 1000, service.read = {{ {law} }}");
+        let servers = format!("servers = 1000, service.read = {{ {distribution} }}");
         let found = station(3.0, 20_002, &servers);
 
         let share = utilization(&found);
@@ -176,7 +180,7 @@ fn requests_do_not_wait_for_free_servers() {
             interval: share.interval.map(|(lo, hi)| (lo * 1000.0, hi * 1000.0)),
             ..share
         };
-        agrees(law, busy_servers, 6.0);
+        agrees(distribution, busy_servers, 6.0);
         assert_eq!(wait(&found, "mean").value, 0.0);
     }
 }

@@ -12,7 +12,7 @@ struct StalenessWindow(Vec<Row>);
 
 impl StalenessWindow {
     #[track_caller]
-    fn of(text: &str) -> StalenessWindow {
+    fn new(text: &str) -> StalenessWindow {
         let mut rows = rows(text);
         rows.retain(|row| row.metric() == MetricName::Staleness);
         StalenessWindow(rows)
@@ -93,7 +93,7 @@ fn short_and_long(edge: &str) -> [StalenessWindow; 2] {
     // Short trials have few writes beyond the 99th percentile, so it takes more of them.
     let short = cached("3min", edge, WRITES).replace("trials = 10", "trials = 40");
     let long = cached("30min", edge, WRITES);
-    [StalenessWindow::of(&short), StalenessWindow::of(&long)]
+    [StalenessWindow::new(&short), StalenessWindow::new(&long)]
 }
 
 /// The first read after a soft purge renews the entry, so the time is exponential with a mean of
@@ -109,8 +109,8 @@ fn a_soft_purge_lasts_until_the_next_read() {
     }
 }
 
-/// Law: the intervals of both durations overlap, whatever ends the old values. No percentile is
-/// only a lower bound, whose interval would overlap with too much.
+/// Property: the intervals of both durations overlap, whatever ends the old values. No percentile
+/// is only a lower bound, whose interval would overlap with too much.
 #[test]
 #[ignore = "slow"]
 fn percentiles_do_not_depend_on_the_duration() {
@@ -138,7 +138,7 @@ fn percentiles_do_not_depend_on_the_duration() {
 #[test]
 #[ignore = "slow"]
 fn entries_that_nobody_has_read_again_give_a_lower_bound() {
-    let found = StalenessWindow::of("extends = 'cards/cdn-shield-fastly.toml'");
+    let found = StalenessWindow::new("extends = 'cards/cdn-shield-fastly.toml'");
 
     assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
     assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);
@@ -149,7 +149,7 @@ fn entries_that_nobody_has_read_again_give_a_lower_bound() {
 /// That is 1 % at 3.73 h.
 #[test]
 fn a_lost_purge_lasts_until_the_next_one() {
-    let found = StalenessWindow::of(
+    let found = StalenessWindow::new(
         r#"
         duration = "12h"
 
@@ -177,7 +177,7 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
         let writers = format!("arrivals.poisson = '1/s', mix.{operation} = 1");
 
         for duration in ["1min", "10min"] {
-            let found = StalenessWindow::of(&cached(duration, "ttl = '10s'", &writers));
+            let found = StalenessWindow::new(&cached(duration, "ttl = '10s'", &writers));
 
             assert_up_to(found.overall(Stat::Max), 9.5, 10.001);
             assert_up_to(found.at(Some("FRA"), Stat::Max), 9.5, 10.001);
@@ -189,7 +189,7 @@ fn a_ttl_bounds_the_maximum_of_writes_and_deletes() {
 /// So after 70 s three quarters of the old values are still there, and the median is 145 s.
 #[test]
 fn times_beyond_the_end_are_lower_bounds() {
-    let found = StalenessWindow::of(&cached("70s", "ttl = '300s'", WRITES));
+    let found = StalenessWindow::new(&cached("70s", "ttl = '300s'", WRITES));
 
     // Reads also miss writes from before the measured time.
     assert_at_least(found.overall(Stat::Max), 60.0, 300.001);
@@ -211,7 +211,7 @@ fn times_beyond_the_end_are_lower_bounds() {
 fn reads_alone_give_a_maximum() {
     let unobserved = |edge: &str| {
         let text = cached("70s", edge, WRITES);
-        StalenessWindow::of(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
+        StalenessWindow::new(&text.replace("keys.count", "visibility.writes = 0\nkeys.count"))
     };
 
     assert_up_to(unobserved("ttl = '10s'").overall(Stat::Max), 8.0, 10.001);
@@ -243,7 +243,7 @@ fn the_place_of_a_read_back_counts() {
     "#;
     assert_eq!(run(text).read("fresh_at_commit", "rate").value, 0.0);
 
-    let found = StalenessWindow::of(text);
+    let found = StalenessWindow::new(text);
     assert_up_to(found.overall(Stat::Max), 3.0005, 3.0005);
     assert_up_to(found.at(Some("r"), Stat::Max), 3.0005, 3.0005);
     assert!((found.overall(Stat::P50).value - 3.0005).abs() < 0.003);
@@ -252,7 +252,7 @@ fn the_place_of_a_read_back_counts() {
 /// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
 #[test]
 fn a_trial_that_is_hardly_longer_than_the_ttl_has_a_result() {
-    let found = StalenessWindow::of(
+    let found = StalenessWindow::new(
         r#"
         extends = "cards/workers-kv.toml"
         trials = 3
@@ -298,7 +298,7 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
 #[test]
 fn times_add_up_along_streams_of_changes() {
     let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
-    let found = StalenessWindow::of(&format!(
+    let found = StalenessWindow::new(&format!(
         r#"
         trials = 400
         duration = "20min"
@@ -322,7 +322,7 @@ fn times_add_up_along_streams_of_changes() {
 
 /// Three replicas with clients at each, and one fault.
 fn replicated(replication: &str, fault: &str) -> StalenessWindow {
-    StalenessWindow::of(&format!(
+    StalenessWindow::new(&format!(
         r#"
         trials = 3
         duration = "60s"
@@ -379,7 +379,7 @@ fn a_fault_that_has_hardly_begun_gives_a_lower_bound() {
         what.partition.at = 'FRA'
         start = '97s'
         for = '1h'"};
-    let found = StalenessWindow::of(&format!("{text}{fault}"));
+    let found = StalenessWindow::new(&format!("{text}{fault}"));
 
     assert_at_least(found.overall(Stat::Max), 28.0, 34.0);
     assert_at_least(found.at(Some("FRA"), Stat::Max), 28.0, 34.0);
@@ -396,7 +396,7 @@ fn a_ttl_that_no_write_has_met_gives_a_lower_bound() {
         .replace("\"5/s\"", "\"0.02/s\"");
 
     for text in [rarely_lost, rarely_cached] {
-        let found = StalenessWindow::of(&text);
+        let found = StalenessWindow::new(&text);
         assert_at_least(found.overall(Stat::Max), 0.0, 0.01);
         assert_at_least(found.at(Some("FRA"), Stat::Max), 0.0, 0.01);
         assert!(!found.overall(Stat::Mean).is_lower_bound());
@@ -411,7 +411,7 @@ fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
         .replace(r#"at = "IAD""#, r#"at = "FRA""#);
 
     for text in [purged, written_through] {
-        assert_up_to(StalenessWindow::of(&text).overall(Stat::Max), 0.0, 0.01);
+        assert_up_to(StalenessWindow::new(&text).overall(Stat::Max), 0.0, 0.01);
     }
 }
 
@@ -419,7 +419,7 @@ fn a_ttl_does_not_count_if_each_write_replaces_the_entry() {
 /// written again.
 #[test]
 fn a_lost_write_is_stale_for_ever() {
-    let found = StalenessWindow::of(
+    let found = StalenessWindow::new(
         r#"
         trials = 2
         duration = "60s"
@@ -451,7 +451,7 @@ fn a_lost_write_is_stale_for_ever() {
 /// otherwise 0.
 #[test]
 fn reads_that_join_a_fetch_keep_the_window_open() {
-    let staleness = StalenessWindow::of(indoc! {r#"
+    let staleness = StalenessWindow::new(indoc! {r#"
         seed = 1
         trials = 5
         duration = "300s"
@@ -518,7 +518,7 @@ fn the_window_ends_with_the_last_replica_that_may_respond_first() {
 
     // The nearest replicas are tied.
     for asked in ["all", "random", "nearest"] {
-        let staleness = StalenessWindow::of(&scenario.replace("ASKED", asked));
+        let staleness = StalenessWindow::new(&scenario.replace("ASKED", asked));
         assert_covers(staleness.overall(Stat::Mean), 0.15);
         assert_covers(
             staleness.overall(Stat::P50),
@@ -560,14 +560,14 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
             true,
         ),
     ] {
-        let longest = StalenessWindow::of(&format!("{scenario}{addition}")).overall(Stat::Max);
+        let longest = StalenessWindow::new(&format!("{scenario}{addition}")).overall(Stat::Max);
         assert_eq!(longest.value > 0.0, is_open, "{addition}");
     }
 }
 
 /// A writer in Washington, and a reader with a token in Frankfurt. Messages take 1 ms.
 fn with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
-    StalenessWindow::of(&formatdoc! {"
+    StalenessWindow::new(&formatdoc! {"
         trials = 3
         duration = '600s'
         network.rtt.constant = '2ms'

@@ -2,7 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_base::{Failure, Span};
+use edgelag_base::{Duration, Failure};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Record;
 use edgelag_test_support::lab::{
@@ -358,8 +358,8 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             let waited = record.ended().since(record.begun);
             let expected = match begun {
                 _ if record.kind != rejected => None,
-                10.0..12.0 => Some((Failure::TimedOut, Span::from_nanos(500_000_000))),
-                12.0..30.0 => Some((Failure::Unavailable, Span::ZERO)),
+                10.0..12.0 => Some((Failure::TimedOut, Duration::from_nanos(500_000_000))),
+                12.0..30.0 => Some((Failure::Unavailable, Duration::ZERO)),
                 _ => None,
             };
             assert_eq!(

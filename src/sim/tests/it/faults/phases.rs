@@ -3,8 +3,8 @@
 
 use indoc::{formatdoc, indoc};
 
+use edgelag_base::Duration;
 use edgelag_base::Failure;
-use edgelag_base::Span;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_model::case::{
     IncidentKind, Measure, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
@@ -55,11 +55,11 @@ fn estimate(summary: &CaseSummary, scope: &Scope, measure: Measure) -> Estimate 
 }
 
 fn kv() -> Scope {
-    Scope::of_namespace("kv")
+    Scope::for_namespace("kv")
 }
 
 fn kv_in(stage: Stage) -> Scope {
-    kv().in_phase(Phase::of_all(stage))
+    kv().in_phase(Phase::for_all(stage))
 }
 
 #[track_caller]
@@ -83,7 +83,7 @@ fn a_burst_that_overloads_a_server_is_seen() {
 
     let peak = estimate(&summary, &site, Measure::PEAK_UTILIZATION);
     assert!(peak.interval.is_some());
-    let before = site.in_phase(Phase::of_all(Stage::Before));
+    let before = site.in_phase(Phase::for_all(Stage::Before));
     assert_near(
         estimate(&summary, &before, Measure::UTILIZATION),
         0.25,
@@ -258,13 +258,13 @@ fn each_incident_has_its_phases() {
     };
     let named = |stage, name| case.phase(stage, name).unwrap();
 
-    assert_near(availability(Phase::of_all(Stage::Before)), 1.0, 0.0);
+    assert_near(availability(Phase::for_all(Stage::Before)), 1.0, 0.0);
     assert_near(
-        availability(Phase::of_all(Stage::During)),
+        availability(Phase::for_all(Stage::During)),
         30.0 / 80.0,
         1e-9,
     );
-    assert_near(availability(Phase::of_all(Stage::After)), 1.0, 0.0);
+    assert_near(availability(Phase::for_all(Stage::After)), 1.0, 0.0);
     assert_near(availability(named(Stage::During, "one")), 10.0 / 40.0, 1e-9);
     assert_near(
         availability(named(Stage::After, "one")),
@@ -295,7 +295,7 @@ fn a_single_incident_has_the_phases_of_all() {
     assert_eq!(periods[0].end.as_secs_f64(), 120.0);
 
     let during = case.phase(Stage::During, "sale");
-    assert_eq!(during, Ok(Phase::of_all(Stage::During)));
+    assert_eq!(during, Ok(Phase::for_all(Stage::During)));
     assert_eq!(case.phase_groups(), [None]);
 }
 
@@ -396,7 +396,7 @@ fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
 /// Each measured operation, request and nanosecond lies in exactly one phase of each group. Returns
 /// the number of operations during incidents.
 #[track_caller]
-fn assert_phases_add_up(trial: &Observations, measured: Span) -> u64 {
+fn assert_phases_add_up(trial: &Observations, measured: Duration) -> u64 {
     let mut during = 0;
     for tally in &trial.namespaces {
         for stages in tally.incidents.iter().flat_map(|tally| &tally.groups) {

@@ -1,6 +1,6 @@
 //! When faults happen if their tables do not say so.
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_test_support::lab::{load, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
@@ -21,7 +21,7 @@ fn with_only_a_duration_an_incident_is_in_the_middle_of_the_measured_time() {
         .table("peak.sale", "factor = 2, for = '50s'");
     let case = &load(&text.text()).cases[0];
 
-    let second = |number: u64| Time::ZERO + Span::from_nanos(number * 1_000_000_000);
+    let second = |number: u64| Time::ZERO + Duration::from_nanos(number * 1_000_000_000);
     let period = case.faults[0].schedule.fixed_period();
     assert_eq!(period, Some(second(140)..second(160)));
     assert_eq!(case.peaks[0].from, second(125));

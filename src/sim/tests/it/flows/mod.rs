@@ -2,6 +2,6 @@
 
 mod counts;
 mod formulas;
-mod laws;
+mod properties;
 mod versions;
 mod warm_start;

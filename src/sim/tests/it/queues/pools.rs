@@ -62,9 +62,9 @@ fn replicas_and_caches_have_their_own_utilization() {
               cache.edge = { ttl = '0s', servers = 1, service.fill = '1ms' }";
     let found = run(&in_frankfurt(kv, &other("servers = 1, service = '7ms'")));
 
-    assert_utilization(&found, Scope::of_namespace("kv"), 0.2);
-    assert_utilization(&found, Scope::of_namespace("kv.cache.edge"), 0.1);
-    assert_utilization(&found, Scope::of_namespace("other"), 0.7);
+    assert_utilization(&found, Scope::for_namespace("kv"), 0.2);
+    assert_utilization(&found, Scope::for_namespace("kv.cache.edge"), 0.1);
+    assert_utilization(&found, Scope::for_namespace("other"), 0.7);
 }
 
 /// Ten requests are in service at any time, and none waits.
@@ -79,13 +79,13 @@ fn a_site_overrides_single_keys() {
     let kv = "servers = 2, service = '4ms'";
 
     let more_servers = run(&in_frankfurt(kv, "site.x = { at = 'FRA', servers = 4 }"));
-    assert_utilization(&more_servers, Scope::of_namespace("kv"), 0.1);
+    assert_utilization(&more_servers, Scope::for_namespace("kv"), 0.1);
 
     let slower = run(&in_frankfurt(
         kv,
         "site.x = { at = 'FRA', service.read = '8ms' }",
     ));
-    assert_utilization(&slower, Scope::of_namespace("kv"), 0.4);
+    assert_utilization(&slower, Scope::for_namespace("kv"), 0.4);
 }
 
 /// 200 reads a second take 3 ms each.

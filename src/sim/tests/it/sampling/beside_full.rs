@@ -104,14 +104,14 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
 
     let mut all = Vec::new();
     for figure in Figure::all().filter(|it| it.harm().is_some()).chain(main) {
-        let whole_run = Selection::of(figure).in_period(Period::WholeRun);
+        let whole_run = Selection::new(figure).in_period(Period::WholeRun);
         let in_city = whole_run.clone().in_cities(Cities::One(city.clone()));
         all.push((figure.name(), whole_run));
         all.push((format!("{} in {city}", figure.name()), in_city));
 
         for period in [Period::Before, Period::During, Period::After] {
             let name = format!("{} {period:?}", figure.name());
-            all.push((name, Selection::of(figure).in_period(period)));
+            all.push((name, Selection::new(figure).in_period(period)));
         }
     }
 

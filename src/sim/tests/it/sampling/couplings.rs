@@ -3,7 +3,7 @@
 use indoc::formatdoc;
 
 use edgelag_base::dist::{Dist, DistSpec, Stragglers};
-use edgelag_base::{RngStream, Span};
+use edgelag_base::{Duration, RngStream};
 use edgelag_test_support::lab::{load, try_load};
 use edgelag_test_support::sample_comparison::Comparison;
 
@@ -17,15 +17,15 @@ const SLACK: f64 = 0.01;
 /// the table at the highest rate.
 #[test]
 fn the_last_of_many_messages_follows_the_formula() {
-    let mean = Span::from_millis_f64(1.0);
+    let mean = Duration::from_millis_f64(1.0);
     let delays = Dist::new(DistSpec::Exponential { mean }).expect("it is valid");
-    let stream = RngStream::of_trial(1, 0);
+    let stream = RngStream::for_trial(1, 0);
     let stragglers = Stragglers::new(&delays, stream);
 
     for (expected, millis) in [(200.0, 100.0), (2_000.0, 100.0), (50.0, 1.0), (20.0, 0.001)] {
-        let window = Span::from_millis_f64(millis);
+        let window = Duration::from_millis_f64(millis);
         let draw = |nth| stragglers.last_arrival(expected, window, stream.substream(nth));
-        let mut arrivals: Vec<Option<Span>> = (0..20_000).map(draw).collect();
+        let mut arrivals: Vec<Option<Duration>> = (0..20_000).map(draw).collect();
         arrivals.sort_unstable();
 
         let median = arrivals[10_000].expect("messages leave").as_secs_f64() * 1e3 - millis;
@@ -191,7 +191,7 @@ fn error_of(text: &str) -> String {
 }
 
 #[test]
-fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_remedy() {
+fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_fix() {
     assert_has(
         &error_of(&large(SAMPLED_HOUR, ETCD, "")),
         &[

@@ -1,4 +1,4 @@
-//! What acts for longer than a short stretch: waits of clients, lags, purges, the age of values.
+//! What acts for longer than a short window: waits of clients, lags, purges, the age of values.
 //! Each scenario is compared with a full run, from which its sample once differed grossly.
 
 use indoc::formatdoc;
@@ -112,7 +112,7 @@ fn the_margin_covers_repairs_and_wrong_clocks() {
 
 #[test]
 #[ignore = "slow: full runs"]
-fn keys_enter_a_stretch_with_the_values_of_a_long_run() {
+fn keys_enter_a_window_with_the_values_of_a_long_run() {
     let later_step = "namespace.kv.keys = { count = 1000, existing = 0 }
         client.users.reads = '40/s'
         client.editors.at = 'FRA'
@@ -181,10 +181,10 @@ fn each_city_has_enough_reads_to_learn_when_to_hedge() {
 }
 
 /// The slice with the fault is six days long and takes most of the work. That must not leave the
-/// stretches of the other days without operations.
+/// windows of the other days without operations.
 #[test]
 #[ignore = "slow"]
-fn stretches_are_no_shorter_than_saves_work() {
+fn windows_are_no_shorter_than_saves_work() {
     let rest = "sample = 10_000
         namespace.kv.keys.count = 1_000_000
         client.users.reads = '10000/s'

@@ -2,9 +2,9 @@
 
 mod beside_full;
 mod couplings;
-mod laws;
 mod long_effects;
 mod plans;
+mod properties;
 mod rare_events;
 mod servers;
 mod weights;

@@ -29,8 +29,9 @@ fn mean_survival(hazard: f64, time: f64) -> f64 {
     -(-hazard * time).exp_m1() / hazard
 }
 
-/// An entry lives until its TTL or the first purge that arrives, and is stale after the first write.
-/// The share of stale reads follows by renewal-reward, from fill to fill. The rates are of one key.
+/// An entry lives until its TTL or the first purge that arrives, and is stale after the first
+/// write. The share of stale reads follows by renewal-reward, from fill to fill. The rates are of
+/// one key.
 fn stale_rate(reads: f64, writes: f64, loss: f64) -> f64 {
     let lifetime = if loss == 1.0 {
         TTL
@@ -55,7 +56,7 @@ fn assert_agrees(what: &str, estimate: Estimate, expected: f64, precision: f64) 
     assert!(margin <= precision * expected, "{comparison}");
 }
 
-/// If stretches were left to chance, a trial would have a write in about one of three.
+/// If windows were left to chance, a trial would have a write in about one of three.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_give_stale_reads_but_keep_their_rate() {
@@ -106,7 +107,8 @@ fn rare_periodic_writes_give_stale_reads_but_keep_their_rate() {
     }
 }
 
-/// Reads and writes both follow 1 + a sin t, so they meet 1 + a² / 2 times as often as at their means.
+/// Reads and writes both follow 1 + a sin t, so they meet 1 + a² / 2 times as often as at their
+/// means.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_follow_the_day() {
@@ -142,7 +144,8 @@ fn rarely_lost_purges_give_stale_reads() {
     }
 }
 
-/// A visit fails if its page was replaced more than 6 s ago, which happens in the last 54 s of an entry.
+/// A visit fails if its page was replaced more than 6 s ago, which happens in the last 54 s of an
+/// entry.
 #[test]
 #[ignore = "slow"]
 fn rare_deployments_break_some_of_many_visits() {
@@ -161,15 +164,15 @@ fn rare_deployments_break_some_of_many_visits() {
         let mut failures = rows.iter().filter(|row| {
             row.metric() == MetricName::FlowFailures && row.stat() == Stat::Rate && row.is_overall()
         });
-        let of_visitors = failures.find(|row| *row.scope() == Scope::of_flow("visitors"));
+        let of_visitors = failures.find(|row| *row.scope() == Scope::for_flow("visitors"));
 
         let expected = READS * (54.0 - mean_survival(2.0 / DAY, 54.0)) / (1.0 + READS * TTL);
         assert_agrees(arrivals, of_visitors.unwrap().estimate, expected, 0.2);
     }
 }
 
-/// A failover loses the writes of the last 100 ms, which are 10 on average. Reads change nothing about
-/// that, although the sample has ever fewer of the keys.
+/// A failover loses the writes of the last 100 ms, which are 10 on average. Reads change nothing
+/// about that, although the sample has ever fewer of the keys.
 #[test]
 #[ignore = "slow"]
 fn read_traffic_hides_no_lost_writes() {

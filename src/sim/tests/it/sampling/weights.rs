@@ -1,4 +1,5 @@
-//! Every count takes the weight of what it counts, and timelines show a stretch as its whole period.
+//! Every count takes the weight of what it counts, and timelines show a window as its whole
+//! period.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -27,7 +28,8 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
     found.events = 0;
     found.fingerprint = 0;
 
-    // Observers choose what they look at, and have laws of their own. So do servers and links.
+    // Observers choose what they look at, and have properties of their own. So do servers and
+    // links.
     found.stations.clear();
     found.egress.clear();
 
@@ -122,8 +124,8 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 15] {
         ("evictions", bounded.any(|cache| cache.evictions > 0)),
         ("waits at replicas", kv.all.routing.waiting > 0),
         ("overwritten updates", kv.all.updates.overwritten > 0),
-        ("outranked writes", kv.outranked.hits > 0),
-        ("lost writes", kv.lost_writes > kv.outranked.hits),
+        ("superseded writes", kv.superseded.hits > 0),
+        ("lost writes", kv.lost_writes > kv.superseded.hits),
         ("siblings", kv.siblings[0].several > 0),
         (
             "steps back",
@@ -262,7 +264,8 @@ fn a_thinned_read_without_a_cache_stands_for_as_many_requests() {
     }
 }
 
-/// If the store always fails, each of the 6 million reads is retried twice, and sends three requests.
+/// If the store always fails, each of the 6 million reads is retried twice, and sends three
+/// requests.
 #[test]
 fn the_retries_of_a_thinned_read_have_its_weight() {
     let found = trial(&formatdoc! {"
@@ -282,7 +285,7 @@ fn the_retries_of_a_thinned_read_have_its_weight() {
     assert_eq!(all.origin_requests, reads.started() + reads.retries);
 }
 
-/// Ten hours of steady traffic, of which a trial measures a short stretch.
+/// Ten hours of steady traffic, of which a trial measures a short window.
 const STEADY: &str = r#"
     trials = 1
     duration = "10h"
@@ -315,7 +318,7 @@ fn assert_sixtieths(what: &str, slices: &[u64], total: u64) {
 /// Each slice of steady traffic has a sixtieth of all counts, and the shares and percentiles of the
 /// whole. Without a warm-up, the slices add up to the totals.
 #[test]
-fn a_stretch_is_spread_over_the_slices_of_its_period() {
+fn a_window_is_spread_over_the_slices_of_its_period() {
     let scenario = load(STEADY);
     let sample = scenario.cases[0].sample.as_ref().expect("it is sampled");
     let periods = &sample.periods;

@@ -3,7 +3,7 @@
 //! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms move the
 //! values by less than `SLACK`.
 
-mod laws;
+mod properties;
 
 use edgelag_sim::inspect::final_versions;
 use edgelag_stats::Estimate;
@@ -307,8 +307,8 @@ fn the_first_timer_starts_the_election() {
     }
 }
 
-/// Nothing is lost in 20 trials. Without a lag, each of the 40,000 writes is a chance, and the bound
-/// is 3/40,000. With a lag of 2 s, a burst is taken to last 4 s, so there are 500 chances.
+/// Nothing is lost in 20 trials. Without a lag, each of the 40,000 writes is a chance, and the
+/// bound is 3/40,000. With a lag of 2 s, a burst is taken to last 4 s, so there are 500 chances.
 #[test]
 fn the_bound_of_no_lost_writes_follows_the_evidence() {
     for (lag, chances) in [("", 40_000.0), (", lag = '2s'", 500.0)] {

@@ -87,11 +87,11 @@ fn random_lag(median: f64, rng: &mut impl RngExt) -> (String, f64) {
     }
 }
 
-/// The law behind the test above, with 0.3 to 30 writes within a median lag.
+/// The property behind the test above, with 0.3 to 30 writes within a median lag.
 #[test]
 #[ignore = "slow"]
 fn the_propagation_to_a_follower_has_the_distribution_of_its_lag() {
-    let mut rng = RngStream::of_trial(49, 0).rng();
+    let mut rng = RngStream::for_trial(49, 0).rng();
     let mut busy = 0;
     for policy in ORDERED.iter().cycle().take(2 * ORDERED.len()) {
         let median = f64::from(rng.random_range(300..3000_u32));

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Span, Time};
+use edgelag_base::{Duration, Time};
 use edgelag_model::case::Case;
 use edgelag_sim::Record;
 use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
@@ -64,7 +64,7 @@ fn seconds(time: Time) -> f64 {
     time.since(Time::ZERO).as_secs_f64()
 }
 
-fn latency(record: &Record) -> Span {
+fn latency(record: &Record) -> Duration {
     record.ended().since(record.begun)
 }
 
@@ -108,8 +108,8 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
 
 /// The replica has a user's write 0.5 s after the user has its answer. The time x since that answer
 /// is exponential with a mean of 1 s, and a read of any key waits max(0, 0.5 s − x). The mean is
-/// 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms. With 20,000
-/// writes, both have a standard error below 1 %.
+/// 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms. With
+/// 20,000 writes, both have a standard error below 1 %.
 #[test]
 #[ignore = "slow"]
 fn a_token_covers_all_keys() {
@@ -147,8 +147,8 @@ fn a_follower_read_waits_for_the_position_of_the_leader() {
     agrees("mean", run(&text.text()).read("latency", "mean"), 1.03);
 }
 
-/// The replica loses contact at 20 s. It answers for 10 s more, a sixth of the fault, whether or not
-/// anything is written. Then it sends clients to the leader, which they cannot reach.
+/// The replica loses contact at 20 s. It answers for 10 s more, a sixth of the fault, whether or
+/// not anything is written. Then it sends clients to the leader, which they cannot reach.
 #[test]
 fn a_replica_without_contact_stops_answering_for_all_keys() {
     for policy in [
@@ -246,17 +246,17 @@ fn a_replaced_primary_satisfies_its_own_tokens_and_bounds() {
     let reads = reads(&text);
 
     for read in begun_in(&reads, 0.0..50.0) {
-        assert_eq!(latency(read), Span::ZERO, "{read:?}");
+        assert_eq!(latency(read), Duration::ZERO, "{read:?}");
     }
     for read in begun_in(&reads, 60.0..120.0) {
         assert!(latency(read).as_secs_f64() < 1.05, "{read:?}");
     }
 }
 
-/// Replicas keep up with the writes, and all faults are over after 30 s. From then on nothing fails,
-/// and latencies have the same distribution at all times. Their means over hundreds of operations
-/// differ by far less than a factor of two. A wait that chases the writes, or a gap in the log that
-/// is never filled, would last until the end of the trial or the timeout.
+/// Replicas keep up with the writes, and all faults are over after 30 s. From then on nothing
+/// fails, and latencies have the same distribution at all times. Their means over hundreds of
+/// operations differ by far less than a factor of two. A wait that chases the writes, or a gap in
+/// the log that is never filled, would last until the end of the trial or the timeout.
 #[test]
 #[ignore = "slow"]
 fn no_latency_grows_with_the_duration() {

@@ -144,7 +144,7 @@ fn throttled_writers_do_not_wait_for_the_former_primary() {
 /// clock, so none is discarded, although the stamps of `a` are 5 s ahead of those of its successor.
 #[test]
 #[ignore = "slow"]
-fn lost_writes_outrank_nothing() {
+fn lost_writes_supersede_nothing() {
     let rest = client("users", "['a', 'c']", "write = 1")
         + &split(60)
         + indoc! {"
@@ -157,6 +157,6 @@ fn lost_writes_outrank_nothing() {
         "};
     let found = run(&cluster("", &rest));
 
-    agrees("outranked", found.write("superseded_writes", "rate"), 0.0);
+    agrees("superseded", found.write("superseded_writes", "rate"), 0.0);
     agrees("lost", found.write("lost_writes", "rate"), 60.0 / 190.0);
 }

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{Failure, KeyId, LocationIx, NamespaceIx, Span, Time};
+use edgelag_base::{Duration, Failure, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::{ReplicaChange, StepKind};
 use edgelag_test_support::generator::part::{fields, set};
 use edgelag_test_support::generator::{Feature, Sample, Scenarios, policy};
 
-const DELAY: Span = Span::from_nanos(700_000_000);
+const DELAY: Duration = Duration::from_nanos(700_000_000);
 
 /// A replica begins to serve a write.
 #[derive(Debug)]
@@ -18,7 +18,7 @@ struct Arrival {
     at: Time,
     coordinator: LocationIx,
     /// The time since the coordinator accepted the write.
-    age: Span,
+    age: Duration,
 }
 
 /// One key, and nothing before time zero.

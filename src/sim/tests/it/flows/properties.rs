@@ -1,4 +1,4 @@
-//! Laws of flows, over random scenarios.
+//! Properties of flows, over random scenarios.
 
 use edgelag_model::case::Break;
 use edgelag_sim::counters::{FlowTally, Observations};
@@ -66,7 +66,8 @@ fn followers_that_answer(context: &Context) -> Part {
 }
 
 /// A replica applies a log in order, so whoever finds the second write of a change there also finds
-/// the first. One writer makes the changes one after the other. Without the log, the law fails.
+/// the first. One writer makes the changes one after the other. Without the log, the property
+/// fails.
 #[test]
 #[ignore = "slow"]
 fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {

@@ -1,4 +1,4 @@
-//! Laws of samples, over random scenarios.
+//! Properties of samples, over random scenarios.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ struct Mean {
 }
 
 impl Mean {
-    fn of(values: &[f64]) -> Mean {
+    fn new(values: &[f64]) -> Mean {
         let count = values.len() as f64;
         let value = values.iter().sum::<f64>() / count;
         let squares: f64 = values.iter().map(|it| (it - value).powi(2)).sum();
@@ -71,8 +71,8 @@ fn weighted_counts_have_the_expectation_of_full_counts() {
 
         let sampled_totals = totals_by_name(&sampled);
         for (name, full_totals) in totals_by_name(&full) {
-            let expected = Mean::of(&full_totals);
-            let found = Mean::of(&sampled_totals[name]);
+            let expected = Mean::new(&full_totals);
+            let found = Mean::new(&sampled_totals[name]);
 
             // The mean of a rare event is far from normal.
             if expected.share_above_zero < 0.75 || expected.value < 200.0 {

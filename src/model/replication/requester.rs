@@ -11,7 +11,7 @@ use super::placement::Placement;
 /// All that a policy knows about the sender of a request: a client, or a cache that fetches.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-pub struct Asker {
+pub struct Requester {
     /// Where the request is sent from.
     pub(crate) location: LocationIx,
     /// The stream of all random choices that the policy makes for this request.
@@ -29,7 +29,7 @@ pub enum StrongRead {
     Quorum,
 }
 
-/// Which replica an asker turns to.
+/// Which replica a requester turns to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Target {
     /// The one that the policy chooses.
@@ -42,20 +42,20 @@ pub(super) enum Target {
     Fixed,
 }
 
-impl Asker {
-    /// An asker of whom nothing else is known.
+impl Requester {
+    /// An requester of whom nothing else is known.
     #[inline]
-    pub const fn new(location: LocationIx, rng_stream: RngStream) -> Asker {
-        Asker {
+    pub const fn new(location: LocationIx, rng_stream: RngStream) -> Requester {
+        Requester {
             location,
             rng_stream,
             target: Target::Usual,
         }
     }
 
-    /// The same asker, as if it were at another location.
+    /// The same requester, as if it were at another location.
     #[inline]
-    pub(super) const fn moved_to(mut self, location: LocationIx) -> Asker {
+    pub(super) const fn moved_to(mut self, location: LocationIx) -> Requester {
         self.location = location;
         self
     }

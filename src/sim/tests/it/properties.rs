@@ -193,7 +193,7 @@ fn a_larger_r_never_makes_reads_staler() {
 
     assert!(
         stale_reads > 1_000,
-        "the law was not tried: {stale_reads} stale reads"
+        "the property was not tried: {stale_reads} stale reads"
     );
 }
 

@@ -1,8 +1,8 @@
-//! Laws about failing replicas, over random scenarios.
+//! Properties about failing replicas, over random scenarios.
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{KeyId, NamespaceIx, ReplicaIx, Span, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, ReplicaIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment};
 use edgelag_sim::inspect::{TracedTrial, final_versions, trace_trial};
@@ -60,7 +60,7 @@ fn trace(case: &Case) -> TracedTrial {
 #[test]
 #[ignore = "slow"]
 fn no_message_comes_from_a_dead_sender() {
-    let one_way = Span::from_nanos(10_000_000);
+    let one_way = Duration::from_nanos(10_000_000);
     let scenarios = failing()
         .without("network")
         .with(set("network.rtt.constant", "20ms"));
@@ -97,7 +97,7 @@ fn no_message_comes_from_a_dead_sender() {
                     continue;
                 };
                 let [down, up] =
-                    [period.from, period.until].map(|at| Time::ZERO + Span::from_nanos(at));
+                    [period.from, period.until].map(|at| Time::ZERO + Duration::from_nanos(at));
                 if step.at < down && down < left {
                     assert!(disk == Disk::Kept && up <= left, "{step:?} in {period:?}");
                     held_back += 1;

@@ -1,9 +1,9 @@
 //! A trial frees old commits, and this changes no measurement.
 
-use edgelag_base::Freeing;
+use edgelag_base::GarbageCollection;
 use edgelag_model::case::Case;
 use edgelag_sim::counters::Observations;
-use edgelag_sim::inspect::{freed_commits, run_with_freeing};
+use edgelag_sim::inspect::{freed_commits, run_with_garbage_collection};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{load, load_with};
@@ -36,8 +36,8 @@ fn usual_trial(case: &Case) -> Observations {
     run_trial(case, 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit")
 }
 
-fn without_freeing(case: &Case) -> Vec<u8> {
-    let kept = run_with_freeing(case, 0, Execution::General, Freeing::Never);
+fn without_garbage_collection(case: &Case) -> Vec<u8> {
+    let kept = run_with_garbage_collection(case, 0, Execution::General, GarbageCollection::Never);
     bytes_of(kept.expect("it exceeds no limit"))
 }
 
@@ -53,10 +53,10 @@ fn old_commits_are_freed() {
         let scenario = load_with(MANY_WRITES, &[setting.to_owned()]);
         let case = &scenario.cases[0];
 
-        let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+        let freed = freed_commits(case, GarbageCollection::WhenLarge).expect("it exceeds no limit");
         assert!(freed > Some(137_000), "{freed:?} with {setting}");
 
-        assert!(bytes_of(usual_trial(case)) == without_freeing(case));
+        assert!(bytes_of(usual_trial(case)) == without_garbage_collection(case));
     }
 }
 
@@ -73,12 +73,12 @@ fn old_commits_are_freed_after_a_fault() {
     let scenario = load_with(MANY_WRITES, &settings.map(str::to_owned));
     let case = &scenario.cases[0];
 
-    let freed = freed_commits(case, Freeing::WhenLarge).expect("it exceeds no limit");
+    let freed = freed_commits(case, GarbageCollection::WhenLarge).expect("it exceeds no limit");
     assert!(freed > Some(129_000), "{freed:?}");
 
     let usual = usual_trial(case);
     assert!(usual.namespaces[0].lost_writes > 0);
-    assert!(bytes_of(usual) == without_freeing(case));
+    assert!(bytes_of(usual) == without_garbage_collection(case));
 }
 
 /// Answers take up to 30 s, so they are older than everything that is kept.
@@ -89,14 +89,18 @@ fn a_trial_that_has_freed_too_early_is_repeated() {
     let text = MANY_WRITES.replace("300s", "150s") + slow_clients;
     let scenario = load(&text);
     let case = &scenario.cases[0];
-    assert_eq!(freed_commits(case, Freeing::WhenLarge), Ok(None));
+    assert_eq!(freed_commits(case, GarbageCollection::WhenLarge), Ok(None));
 
-    assert!(bytes_of(usual_trial(case)) == without_freeing(case));
+    assert!(bytes_of(usual_trial(case)) == without_garbage_collection(case));
 }
 
 /// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
-/// early and others do not; the law needs both.
-fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_each: usize) {
+/// early and others do not; the property needs both.
+fn assert_garbage_collection_changes_nothing(
+    scenarios: &Scenarios,
+    cases: usize,
+    least_of_each: usize,
+) {
     let mut in_time = 0;
     let mut too_early = 0;
     scenarios.check(cases, |sample| {
@@ -106,14 +110,14 @@ fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_
             return;
         }
 
-        let expected = without_freeing(case);
+        let expected = without_garbage_collection(case);
         for execution in [Execution::General, Execution::Direct] {
-            let freed = run_with_freeing(case, 0, execution, Freeing::Always);
+            let freed = run_with_garbage_collection(case, 0, execution, GarbageCollection::Always);
             let freed = bytes_of(freed.expect("it has the same queues"));
             assert!(freed == expected, "{execution:?} differs");
         }
 
-        match freed_commits(case, Freeing::Always).expect("it has the same queues") {
+        match freed_commits(case, GarbageCollection::Always).expect("it has the same queues") {
             Some(freed) => in_time += usize::from(freed > 0),
             None => too_early += 1,
         }
@@ -125,26 +129,26 @@ fn assert_freeing_changes_nothing(scenarios: &Scenarios, cases: usize, least_of_
 
 #[test]
 #[ignore = "slow"]
-fn freeing_changes_no_measurement() {
-    assert_freeing_changes_nothing(&Scenarios::all_settings(), 400, 5);
+fn garbage_collection_changes_no_measurement() {
+    assert_garbage_collection_changes_nothing(&Scenarios::all_settings(), 400, 5);
 }
 
 /// Traces keep all commits, so these scenarios have none.
 #[test]
 #[ignore = "slow"]
-fn freeing_changes_nothing_during_faults() {
+fn garbage_collection_changes_nothing_during_faults() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Traces)
         .always(Feature::Faults)
         .sometimes(Feature::Updates, 60)
         .sometimes(Feature::Clocks, 30);
-    assert_freeing_changes_nothing(&scenarios, 400, 10);
+    assert_garbage_collection_changes_nothing(&scenarios, 400, 10);
 }
 
 /// Without faults and traces, more scenarios have time to free something.
 #[test]
 #[ignore = "slow"]
-fn freeing_changes_no_verdict_and_no_conflict() {
+fn garbage_collection_changes_no_verdict_and_no_conflict() {
     let scenarios = Scenarios::all_settings()
         .never(Feature::Faults)
         .never(Feature::Outages)
@@ -152,5 +156,5 @@ fn freeing_changes_no_verdict_and_no_conflict() {
         .sometimes(Feature::Updates, 60)
         .sometimes(Feature::Clocks, 30)
         .sometimes(Feature::ChangeStreams, 60);
-    assert_freeing_changes_nothing(&scenarios, 400, 20);
+    assert_garbage_collection_changes_nothing(&scenarios, 400, 20);
 }

@@ -24,7 +24,7 @@ pub struct CensoredSample {
 
 /// The durations of several trials, after the censored ones have passed on their weight.
 #[derive(Clone, Debug)]
-pub struct Redistribution {
+pub struct KaplanMeier {
     trials: usize,
     /// In ascending order, each counted as often as its weight says. Those that are still censored
     /// are *hidden*: too few others outlasted them, so only a lower bound is known.
@@ -41,10 +41,10 @@ struct EqualDurations {
     count: u64,
 }
 
-impl Redistribution {
+impl KaplanMeier {
     /// Redistributes over all trials together. A typical duration was counted `copies` times, at
     /// least once.
-    pub fn new(trials: &[&CensoredSample], copies: f64) -> Redistribution {
+    pub fn new(trials: &[&CensoredSample], copies: f64) -> KaplanMeier {
         let observed = in_ascending_order(trials);
         let mut longer: u64 = observed.iter().map(|group| group.count).sum();
 
@@ -65,7 +65,7 @@ impl Redistribution {
             groups.push(EqualDurations { count, ..group });
         }
 
-        Redistribution {
+        KaplanMeier {
             trials: trials.len(),
             groups,
         }
@@ -97,7 +97,7 @@ impl Redistribution {
 
     /// Lets the hidden durations end after `nanos`, or when they were last seen if that is later.
     #[must_use]
-    pub fn with_hidden_ending_at(mut self, nanos: u64) -> Redistribution {
+    pub fn with_hidden_ending_at(mut self, nanos: u64) -> KaplanMeier {
         for group in &mut self.groups {
             if group.is_censored {
                 group.nanos = group.nanos.max(nanos);
@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn redistribution_reproduces_kaplan_and_meiers_example() {
         let sample = sample(&[8, 31, 54, 92], &[10, 27, 70, 121]);
-        let result = Redistribution::new(&[&sample], 1.0);
+        let result = KaplanMeier::new(&[&sample], 1.0);
 
         for (seconds, ended) in [(8, 40), (31, 96), (54, 152), (92, 236), (200, 236)] {
             assert_eq!(result.ended_within(seconds * SECOND), [(ended, 320)]);
@@ -170,14 +170,14 @@ mod tests {
     fn one_late_end_does_not_stand_for_all_censored_durations() {
         let mut sample = sample(&[], &[68]);
         sample.ended.record_times(69 * SECOND, 1);
-        let result = Redistribution::new(&[&sample], 1.0);
+        let result = KaplanMeier::new(&[&sample], 1.0);
 
         assert_eq!(result.ended_within(70 * SECOND), [(1, 41)]);
     }
 
     #[test]
     fn copies_of_one_late_end_do_not_stand_for_them_either() {
-        let result = Redistribution::new(&[&sample(&[69], &[68])], 40.0);
+        let result = KaplanMeier::new(&[&sample(&[69], &[68])], 40.0);
 
         assert_eq!(result.ended_within(70 * SECOND), [(40, 80)]);
     }

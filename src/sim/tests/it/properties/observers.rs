@@ -278,8 +278,8 @@ fn probes_get_stale_entries_after_errors_as_readers_do() {
     assert_eq!(answered(r#", stale_if_error = "1h""#), answered("") + 1);
 }
 
-/// A cache that stores nothing gives each request a fetch of its own, which starts after the request
-/// does. So a single copy is never stale behind it, at any tier.
+/// A cache that stores nothing gives each request a fetch of its own, which starts after the
+/// request does. So a single copy is never stale behind it, at any tier.
 #[test]
 fn probes_share_no_response_that_reads_cannot_share() {
     let scenario = indoc! {r#"

@@ -44,7 +44,7 @@ fn follows_its_own_account(trace: &Trace, policy: &str, limit: Limit) {
         limit,
         eviction: eviction(policy),
     });
-    let mut rng = RngStream::of_trial(1, 0).named(policy).rng();
+    let mut rng = RngStream::for_trial(1, 0).named(policy).rng();
     let mut held: BTreeMap<u64, u64> = BTreeMap::new();
     let mut evicted = Vec::new();
     let name = |object: Object| u64::from(object.key().0);

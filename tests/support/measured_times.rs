@@ -1,16 +1,16 @@
-//! Times from a known law with two humps and a heavy tail, and their log.
+//! Times from a known distribution with two humps and a heavy tail, and their log.
 
 use edgelag_base::dist::{Dist, DistSpec, WeightedSpec};
-use edgelag_base::{RngStream, Span};
+use edgelag_base::{Duration, RngStream};
 
-/// A log-normal part of the law of the measured times. Times are in ms.
+/// A log-normal part of the distribution of the measured times. Times are in ms.
 pub struct Hump {
     pub weight: f64,
     pub median: f64,
     pub sigma: f64,
 }
 
-/// The law has two humps, and a heavy tail with a Pareto distribution.
+/// The distribution has two humps, and a heavy tail with a Pareto distribution.
 pub const HUMPS: [Hump; 2] = [
     Hump {
         weight: 0.8,
@@ -27,7 +27,7 @@ pub const TAIL_WEIGHT: f64 = 0.02;
 pub const TAIL_MIN: f64 = 140.0;
 pub const TAIL_SHAPE: f64 = 2.5;
 
-/// Samples of the law in nanoseconds.
+/// Samples of the distribution in nanoseconds.
 pub fn samples(count: usize) -> Vec<u64> {
     let mut parts = Vec::new();
     for Hump {
@@ -36,12 +36,12 @@ pub fn samples(count: usize) -> Vec<u64> {
         sigma,
     } in HUMPS
     {
-        let median = Span::from_millis_f64(median);
+        let median = Duration::from_millis_f64(median);
         let of = Dist::new(DistSpec::Lognormal { median, sigma }).unwrap();
         parts.push(WeightedSpec { weight, of });
     }
     let tail = DistSpec::Pareto {
-        min: Span::from_millis_f64(TAIL_MIN),
+        min: Duration::from_millis_f64(TAIL_MIN),
         shape: TAIL_SHAPE,
     };
     parts.push(WeightedSpec {
@@ -49,10 +49,10 @@ pub fn samples(count: usize) -> Vec<u64> {
         of: Dist::new(tail).unwrap(),
     });
 
-    let law = Dist::new(DistSpec::Mixture(parts)).unwrap();
-    let mut rng = RngStream::of_trial(5, 0).rng();
+    let distribution = Dist::new(DistSpec::Mixture(parts)).unwrap();
+    let mut rng = RngStream::for_trial(5, 0).rng();
     (0..count)
-        .map(|_| law.sample(&mut rng).as_nanos())
+        .map(|_| distribution.sample(&mut rng).as_nanos())
         .collect()
 }
 

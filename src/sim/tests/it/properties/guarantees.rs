@@ -1,7 +1,7 @@
 //! What a case derives from its configuration holds in its trials. Thresholds on maxima and zeros
 //! pass by these claims alone.
 
-use edgelag_base::Span;
+use edgelag_base::Duration;
 use edgelag_experiment::{self as experiment, CaseTrials, Row, Scope};
 use edgelag_model::case::{Case, MetricName, Stat, Tail};
 use edgelag_model::workload::OpKind;
@@ -26,8 +26,8 @@ fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
     let summary = experiment::summarise(&outcomes);
     for row in summary.rows().filter(|row| row.is_overall()) {
         if row.metric() == MetricName::StaleRate && is_ruled_out(sample.case(), row) {
-            // If an update takes no time, it can commit at the instant of a read that it follows. The
-            // oracle has only times, and takes the commit for the earlier one.
+            // If an update takes no time, it can commit at the instant of a read that it follows.
+            // The oracle has only times, and takes the commit for the earlier one.
             assert_eq!(longest_overdue(&outcomes[0], row), 0, "{:?}", row.key);
             tested.zeros += 1;
         } else if is_ruled_out(sample.case(), row) {
@@ -48,7 +48,7 @@ fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
 fn is_ruled_out(case: &Case, row: &Row) -> bool {
     if row.metric() == MetricName::FlowFailures {
         let mut flows = case.flows.iter();
-        let flow = flows.find(|flow| *row.scope() == Scope::of_flow(&flow.name));
+        let flow = flows.find(|flow| *row.scope() == Scope::for_flow(&flow.name));
         return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
     }
 
@@ -70,7 +70,7 @@ fn longest_overdue(outcome: &CaseTrials, row: &Row) -> u64 {
 }
 
 /// The finite bound of a row of the longest staleness.
-fn bound(outcome: &CaseTrials, row: &Row) -> Option<Span> {
+fn bound(outcome: &CaseTrials, row: &Row) -> Option<Duration> {
     let case = outcome.case;
     let mut namespaces = case.namespace_indices();
     let index = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name))?;
@@ -80,7 +80,7 @@ fn bound(outcome: &CaseTrials, row: &Row) -> Option<Span> {
         queue_wait: outcome.longest_queue_wait(),
     };
     let is_longest = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
-    Some(case.staleness_bound(index, tail)).filter(|&bound| is_longest && bound < Span::MAX)
+    Some(case.staleness_bound(index, tail)).filter(|&bound| is_longest && bound < Duration::MAX)
 }
 
 fn with_caches_and_faults() -> Scenarios {
@@ -114,7 +114,8 @@ fn no_trial_exceeds_a_bound_or_shows_what_is_ruled_out_with_any_settings() {
     }
 }
 
-/// Retries follow after 0.2, 0.6, … 25.4 and 51 s, so a link that fails for 30 s stays silent for 51.
+/// Retries follow after 0.2, 0.6, … 25.4 and 51 s, so a link that fails for 30 s stays silent for
+/// 51.
 #[test]
 fn the_bound_includes_the_silence_after_a_link_failure() {
     let found = lab::run(

@@ -1,4 +1,4 @@
-//! Freeing what a trial no longer needs, so that its memory does not grow with the duration.
+//! Frees what a trial no longer needs, so that its memory does not grow with the duration.
 
 use std::hash::Hash;
 
@@ -6,17 +6,17 @@ use rustc_hash::FxHashMap;
 
 /// When expired cache entries and old commits are freed. Measurements are the same in all cases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Freeing {
+pub enum GarbageCollection {
     /// Everything stays, for trials that are looked into.
     #[default]
     Never,
     /// When they take noticeable memory.
     WhenLarge,
-    /// At every opportunity. This is slow; it tests that freeing changes nothing.
+    /// At every opportunity. This is slow; it tests that garbage collection changes nothing.
     Always,
 }
 
-impl Freeing {
+impl GarbageCollection {
     /// Call before an insertion: removes the entries that are not needed instead of letting the map
     /// grow. That takes constant time per insertion on average.
     pub fn make_room<K: Eq + Hash, V>(
@@ -34,9 +34,9 @@ impl Freeing {
     #[inline]
     pub fn is_due(self, is_large: bool) -> bool {
         match self {
-            Freeing::Never => false,
-            Freeing::WhenLarge => is_large,
-            Freeing::Always => true,
+            GarbageCollection::Never => false,
+            GarbageCollection::WhenLarge => is_large,
+            GarbageCollection::Always => true,
         }
     }
 }
