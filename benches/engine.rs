@@ -16,7 +16,7 @@ fn main() {
 
 /// Jobs per sample.
 const JOBS: u64 = 200_000;
-/// Arrivals and services per second; the utilization is 80 %.
+/// Arrivals and services per second; the utilization is 80%.
 const ARRIVALS: f64 = 800.0;
 const SERVICES: f64 = 1_000.0;
 
@@ -90,7 +90,7 @@ impl Queue {
 }
 
 /// The mean time in the system is 1 / (mu - lambda) = 5 ms; over two million jobs it was within
-/// 1 %.
+/// 1%.
 fn check() {
     let jobs = 2_000_000;
     let mean = Queue::new(0, jobs).run().seconds_in_system / jobs as f64;

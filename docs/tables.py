@@ -38,11 +38,15 @@ PBS_PLACES = {
     "WAN": "[wan-1,wan-2,wan-3]",
 }
 # A row of a card, and the rest of a metric that was too long for one line.
-CARD_FIGURE = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+ %)$")
+CARD_FIGURE = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+%)$")
 # The rest of a metric, of an estimate, or of both.
 CARD_CONTINUATION = re.compile(r"^ (\S+(?: \S+)*)?(?: {10,}(\S+(?: \S+)*))?$")
 CARD_TITLE = re.compile(r"^([\w-]+): ")
 CARD_WORKLOAD = re.compile(r"^With (.+?):?$")
+
+
+def with_unit(number, unit):
+    return f"{number}{unit}" if unit in ("%", "/s") else f"{number} {unit}"
 
 
 def markdown(head, rows):
@@ -69,12 +73,12 @@ class Validation:
         row = self.metrics.get(name)
         if row is None:
             return "", ""
-        return f"{row['predicted']} {row['unit']}", f"{row['measured']} {row['unit']}"
+        return with_unit(row["predicted"], row["unit"]), with_unit(row["measured"], row["unit"])
 
     def visibility(self):
         """The difference between the curves of t-visibility, and that of random errors alone."""
         row = self.metrics.get("t-visibility, RMS difference")
-        return f"{row['measured']} % ({row['predicted']} %)" if row else ""
+        return f"{row['measured']} % ({row['predicted']}%)" if row else ""
 
     def known_differences(self):
         """What the first lines of the scenario say about differences to the real system."""
@@ -106,7 +110,7 @@ def real_systems():
         )
 
     head = [
-        "arrangement",
+        "setup",
         "stale reads: predicted",
         "measured",
         "read p99: predicted",
@@ -141,7 +145,7 @@ def chosen_metrics(*beginnings):
             if name.startswith(beginnings):
                 values = validation.predicted_and_measured(name)
                 rows.append([validation.title, name, *values, row["verdict"].lower()])
-    return markdown(["arrangement", "metric", "predicted", "measured", "verdict"], rows)
+    return markdown(["setup", "metric", "predicted", "measured", "verdict"], rows)
 
 
 def pbs():
@@ -161,7 +165,8 @@ def pbs():
 
         quorum = (row["fit"], row["r"], row["w"])
         cells = cells_by_quorum.setdefault(quorum, dict.fromkeys(PBS_FIGURES, ""))
-        cells[row["metric"]] = f"{published:.4g} / {value:.4g} {figure.unit} ({deviation:+} %)"
+        both = with_unit(f"{published:.4g} / {value:.4g}", figure.unit)
+        cells[row["metric"]] = f"{both} ({deviation:+}%)"
 
     rows = [[*quorum, *cells.values()] for quorum, cells in cells_by_quorum.items()]
     return markdown(["fit", "R", "W", *PBS_FIGURES], rows)

@@ -1,4 +1,4 @@
-//! Searches for the longest TTL that keeps stale reads below 5 %, by running one scenario with
+//! Searches for the longest TTL that keeps stale reads below 5%, by running one scenario with
 //! different settings.
 //!
 //! cargo run --example own_sweep
@@ -27,6 +27,6 @@ fn main() -> Result<(), Error> {
             bad = middle;
         }
     }
-    println!("The longest TTL with less than 5 % stale reads is {good} s.");
+    println!("The longest TTL with less than 5% stale reads is {good} s.");
     Ok(())
 }

@@ -1,4 +1,4 @@
-# Draws stale reads and read p99 by case: a grey dot for each trial, and their mean with its 95 % interval.
+# Draws stale reads and read p99 by case: a gray dot for each trial, and their mean with its 95 % interval.
 #
 #     Rscript examples/plot_trials.R results/NAME/trials.csv cases.svg
 
@@ -12,7 +12,7 @@ panel <- function(rows, scale, label) {
   means <- sapply(values, mean)
   half_width <- sapply(values, function(x) qt(0.975, length(x) - 1) * sd(x) / sqrt(length(x)))
   limits <- range(values, means - half_width, means + half_width, na.rm = TRUE)
-  stripchart(values, pch = 20, col = "grey70", las = 1, xlab = label, xlim = limits)
+  stripchart(values, pch = 20, col = "gray70", las = 1, xlab = label, xlim = limits)
   segments(means - half_width, seq_along(means), means + half_width, col = "steelblue", lwd = 2)
   points(means, seq_along(means), pch = 19, col = "steelblue")
 }

@@ -1,4 +1,4 @@
-"""Draws stale reads and read p99 by case: each trial, and the mean with its 95 % interval.
+"""Draws stale reads and read p99 by case: each trial, and the mean with its 95% interval.
 
     python examples/plot_trials.py results/NAME/trials.csv cases.svg
 

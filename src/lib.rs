@@ -11,7 +11,7 @@
 //!
 //! # Run a scenario, and read a figure
 //!
-//! Each [`Estimate`] has a value and its 95 % confidence interval. More trials narrow it.
+//! Each [`Estimate`] has a value and its 95% confidence interval. More trials narrow it.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -68,10 +68,10 @@
 //! # Ok::<(), edgelag::Error>(())
 //! ```
 //!
-//! # Check a goal
+//! # Check a threshold
 //!
-//! [`Results::goals`] has a check for each goal and case. [`Results::status`] says whether any case
-//! meets all goals.
+//! [`Results::thresholds`] has a check for each threshold and case. [`Results::status`] says
+//! whether any case meets all thresholds.
 //!
 //! ```
 //! use edgelag::{Options, Status};
@@ -80,7 +80,7 @@
 //! let options = Options::new().vary("ttl=5s,30s").require("staleness.max < 10s");
 //! let results = edgelag::run(scenario, &options)?;
 //!
-//! let statuses: Vec<Status> = results.goals().map(|check| check.status).collect();
+//! let statuses: Vec<Status> = results.thresholds().map(|check| check.status).collect();
 //! assert_eq!(statuses, [Status::Pass, Status::Fail]);
 //! assert_eq!(results.status(), Some(Status::Pass));
 //! # Ok::<(), edgelag::Error>(())
@@ -177,7 +177,7 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Diagnosis, Error, Estimate, GoalCheck, Metric, Mistake, NameKind, Op, Operation,
-    Options, Query, ReadQuorum, ReplicationPolicy, Results, ScenarioError, SolvedValue, Stage,
-    Stat, Status, Story, TestedFix, WhyError, WhyQuery, run, why,
+    CostPart, Diagnosis, Error, Estimate, Metric, Mistake, NameKind, Op, Operation, Options, Query,
+    ReadQuorum, ReplicationPolicy, Results, ScenarioError, SolvedValue, Stage, Stat, Status, Story,
+    TestedFix, ThresholdCheck, WhyError, WhyQuery, run, why,
 };

@@ -12,13 +12,13 @@ use edgelag_cli::output::print_json;
 use edgelag_cli::signals::{end_with_parent, signal_exit_code};
 use edgelag_cli::{CliError, handle_limits, print_bytes, write_message};
 
-/// Simulate staleness and latency of a geo-distributed key-value store.
+/// Simulate latency and stale reads in geo-replicated key-value stores.
 #[derive(Debug, Parser)]
 #[command(version, max_term_width = 100, after_help = AFTER_HELP, help_template = HELP_TEMPLATE)]
 struct Args {
     #[command(subcommand)]
     command: Command,
-    /// When to colour the output
+    /// When to color the output
     #[arg(
         long,
         global = true,
@@ -58,18 +58,16 @@ enum Command {
     Measure(edgelag_measure::Command),
     /// Serve the simulated store to Workers, wrangler and tests
     ///
-    /// The server has the protocol of Workers KV, for workerd, miniflare and `wrangler dev`, and
-    /// the REST API that `wrangler kv` uses. Your code runs against a store that is as stale and as
-    /// slow as the scenario says: a value put at one location is read late at another. All values
-    /// come from outside; none exists at first.
+    /// Implements the Workers KV protocol for workerd, miniflare and `wrangler dev`, and
+    /// the REST API that `wrangler kv` uses. Your code sees the scenario's latency and stale reads.
+    /// The store starts empty.
     #[cfg(feature = "serve")]
     #[command(after_help = edgelag_serve::ServeArgs::EXAMPLES)]
     Serve(edgelag_serve::ServeArgs),
-    /// Catch an old value, take lessons and try scenarios in the browser
+    /// Start the game, lessons, and playground for your browser
     ///
-    /// The playground gives the same results as `edgelag run`, without a network connection. Its
-    /// address contains the scenario, so a link shows the same results wherever the playground
-    /// runs. Its list of scenarios starts with the lessons.
+    /// The playground gives the same results as `edgelag run`, without a network connection. Build
+    /// a system by clicking on the map, and share it by copying the URL.
     #[cfg(feature = "teach")]
     #[command(after_help = edgelag_teach::PlayArgs::EXAMPLES)]
     Play(edgelag_teach::PlayArgs),
@@ -106,7 +104,7 @@ enum SchemaSubject {
     Results,
 }
 
-/// When to colour the output.
+/// When to color the output.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 enum Color {
     Auto,

@@ -6,10 +6,10 @@
 
 Source: Natural Earth 1:110m land, version 4.1 (https://www.naturalearthdata.com/, public domain),
 as TopoJSON in the npm package `world-atlas` 2.0.2 (https://github.com/topojson/world-atlas, ISC
-licence).
+license).
 
 Omits land south of 60° S, small islands, and the points that form the smallest triangles with their
-neighbours (Visvalingam and Whyatt, 1993). Each ring is a list of [longitude, latitude] in tenths of
+neighbors (Visvalingam and Whyatt, 1993). Each ring is a list of [longitude, latitude] in tenths of
 a degree.
 
 The same input gives the same bytes.
@@ -142,9 +142,9 @@ def simplified(ring):
         left, right = before[index], after[index]
         after[left] = right
         before[right] = left
-        for neighbour in (left, right):
-            areas[neighbour] = max(smallest, triangle_at(neighbour))
-            heapq.heappush(heap, (areas[neighbour], neighbour))
+        for neighbor in (left, right):
+            areas[neighbor] = max(smallest, triangle_at(neighbor))
+            heapq.heappush(heap, (areas[neighbor], neighbor))
 
     return [point for index, point in enumerate(ring) if index not in removed]
 

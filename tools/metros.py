@@ -40,7 +40,7 @@ LISTED_BY_UN = 300
 EARTH_DIAMETER_KM = 12742
 # How far a location can be from the city of its name, and from another city.
 NAMESAKE_KM = 90
-NEIGHBOUR_KM = 45
+NEIGHBOR_KM = 45
 
 # Cities that the database names differently, and suburbs that belong to a larger city.
 CITIES = {"DEL": "Delhi", "EWR": "New York", "ORF": "Virginia Beach"}
@@ -125,7 +125,7 @@ def city_of(place, cities):
 
     candidates = [city for city in near if plain(city["city_ascii"]) == name]
     if not candidates:
-        candidates = [city for city in near if distance_km(place, city) < NEIGHBOUR_KM]
+        candidates = [city for city in near if distance_km(place, city) < NEIGHBOR_KM]
     return max(candidates, key=population)
 
 

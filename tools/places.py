@@ -6,11 +6,11 @@
 
 Edge cities: the codes of tools/places/edge_codes.txt (cities in which large edge networks run
 locations), with the coordinates of the airport, from the Python package `airportsdata` 20260905
-(https://pypi.org/project/airportsdata/, MIT licence, as of 2026-11-23). tools/places/cities.csv
+(https://pypi.org/project/airportsdata/, MIT license, as of 2026-11-23). tools/places/cities.csv
 corrects cities that the package omits, misspells, or replaces by the suburb of the airport.
 
 Cloud regions: tools/places/cloud_regions.csv, coordinates of the city or county that the provider
-names, accurate to about ten kilometres (2026-11-23). Names are `provider:site` in lower case with
+names, accurate to about ten kilometers (2026-11-23). Names are `provider:site` in lower case with
 `-` for blanks.
 
 The hub region of a location follows from its country (tools/places/country_region.csv).
@@ -44,7 +44,7 @@ BY_HAND = {
     # The old airport (ICAO VDPP), closed when Techo (KTI) opened in 2025: its aerodrome reference
     # point, 11°32'48"N 104°50'38"E.
     "PNH": ("Phnom Penh", "KH", 11.5467, 104.8439),
-    # No airport: the centre of Ramallah, 31°54'N 35°12'E.
+    # No airport: the center of Ramallah, 31°54'N 35°12'E.
     "ZDM": ("Ramallah", "PS", 31.9, 35.2),
 }
 
@@ -96,7 +96,7 @@ def line(place, region_of):
     if not city or set(city) & set(',"\r\n'):
         sys.exit(f"{name}: city {city!r} is empty or needs quotes; name it in cities.csv")
 
-    # Four decimals correspond to eleven metres.
+    # Four decimals correspond to eleven meters.
     return f"{name},{kind},{city},{country},{round(lat, 4)},{round(lon, 4)},{region_of[country]}\n"
 
 

@@ -71,7 +71,7 @@ def outcome_of(question, code, results, checks):
     if question.choices and code == 0:
         labels = [check["case"] for check in checks]
         choice = max(map(labels.index, results["chosen"]))
-        statuses = {it["status"] for it in results["goals"] if it["case"] == labels[right]}
+        statuses = {it["status"] for it in results["thresholds"] if it["case"] == labels[right]}
         # The right case was left open, and not rejected.
         if choice < right and "inconclusive" in statuses and "fail" not in statuses:
             return "inconclusive"
@@ -91,7 +91,7 @@ def ask(edgelag, seed, family, number):
         return Result(family, name, outcome, None, cpu_seconds, output.strip()[:200])
 
     results = json.loads(output)
-    checks = [it for it in results["goals"] if it["goal"] == question.threshold()]
+    checks = [it for it in results["thresholds"] if it["threshold"] == question.threshold()]
     # A threshold has a check for each period, and for reads and writes. The worst one counts.
     worst = {}
     for check in sorted(checks, key=lambda it: it["value"] or 0):

@@ -34,11 +34,11 @@ def fresh_within(draw, pairs):
     columns = numpy.arange(BLOCK)
     for _ in range(pairs // BLOCK):
         write = draw(10)
-        acknowledgement = draw(1)
+        acknowledgment = draw(1)
         request = draw(1)
         response = draw(1)
 
-        committed = (write + acknowledgement).min(axis=0)
+        committed = (write + acknowledgment).min(axis=0)
         first = (request + response).argmin(axis=0)
         needed = write[first, columns] - request[first, columns] - committed
         fresh += [numpy.count_nonzero(needed <= delay) for delay in DELAYS]

@@ -11,7 +11,7 @@ use edgelag_model::case::{Figure, Selection};
 use edgelag_report::{Bundle, Extent, sample_in_words};
 
 use crate::estimate::Estimate;
-use crate::goal_check::GoalCheck;
+use crate::threshold_check::ThresholdCheck;
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.
@@ -32,8 +32,8 @@ pub struct ResultsDocument<'a> {
     title: &'a str,
     /// The lines of the summary, as in the terminal and on the report page.
     summary: Vec<String>,
-    /// Whether some case meets the goals (exit code 0), none does (1), or the trials cannot decide
-    /// (3); null without goals.
+    /// Whether some case meets the thresholds (exit code 0), none does (1), or the trials cannot
+    /// decide (3); null without thresholds.
     outcome: Option<Status>,
     /// Labels of the cases that pass and are the best in the objective: none, one, or several that
     /// tie.
@@ -54,7 +54,7 @@ pub struct ResultsDocument<'a> {
     /// All estimates are those of the whole traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     sample: Option<String>,
-    /// Seed of the random numbers; only in comparisons.
+    /// Random seed; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     seed: Option<u64>,
     /// Number of trials of each variant; only in comparisons.
@@ -68,9 +68,9 @@ pub struct ResultsDocument<'a> {
     /// Differences of each variant from the first one, as in `comparison.csv`; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     comparison: Option<Vec<DifferenceEntry<'a>>>,
-    /// Checks of the goals, as in `goals.csv`; only if the scenario has goals.
+    /// Checks of the thresholds, as in `thresholds.csv`; only if the scenario has thresholds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    goals: Vec<GoalCheck>,
+    thresholds: Vec<ThresholdCheck>,
 }
 
 impl<'a> ResultsDocument<'a> {
@@ -113,7 +113,7 @@ impl<'a> ResultsDocument<'a> {
                 .map(Estimate::from)
                 .collect(),
             comparison: differences.map(Iterator::collect),
-            goals: GoalCheck::all(bundle.results).collect(),
+            thresholds: ThresholdCheck::all(bundle.results).collect(),
         }
     }
 }
@@ -150,8 +150,11 @@ struct MetricEntry {
 impl MetricEntry {
     fn all(decision: &Decision) -> Vec<MetricEntry> {
         let objective = decision.objective.map(|it| &it.selection);
-        let goals = decision.goals().into_iter().map(|goal| &goal.selection);
-        let asked = goals.chain(objective).chain(decision.shown()).cloned();
+        let thresholds = decision
+            .thresholds()
+            .into_iter()
+            .map(|threshold| &threshold.selection);
+        let asked = thresholds.chain(objective).chain(decision.shown()).cloned();
 
         let candidates = &decision.candidates;
         let is_known = |&figure: &Figure| candidates.iter().any(|it| it.value(figure).is_ok());
@@ -214,9 +217,9 @@ struct DifferenceEntry<'a> {
     /// The second value minus the first.
     #[schemars(with = "Option<f64>")]
     difference: f64,
-    /// Lower end of the 95 % confidence interval of the difference.
+    /// Lower end of the 95% confidence interval of the difference.
     ci_lo: Option<f64>,
-    /// Upper end of the 95 % confidence interval of the difference.
+    /// Upper end of the 95% confidence interval of the difference.
     ci_hi: Option<f64>,
     /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
     /// `identical`.

@@ -19,7 +19,7 @@ pub struct Edits {
     pub set: Vec<String>,
     /// Lists of values `key=value,value,…`.
     pub vary: Vec<String>,
-    /// Goals, such as `stale_rate < 1%`.
+    /// Thresholds, such as `stale_rate < 1%`.
     pub require: Vec<String>,
     /// The metric or setting whose lowest value is sought.
     pub minimize: Option<String>,

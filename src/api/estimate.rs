@@ -33,9 +33,9 @@ pub struct Estimate {
     /// Value.
     #[schemars(with = "Option<f64>")]
     pub value: f64,
-    /// Lower end of the 95 % confidence interval.
+    /// Lower end of the 95% confidence interval.
     pub ci_lo: Option<f64>,
-    /// Upper end of the 95 % confidence interval.
+    /// Upper end of the 95% confidence interval.
     pub ci_hi: Option<f64>,
     /// Number of trials behind it.
     pub trials: u32,
@@ -51,7 +51,7 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// The 95 % confidence interval; `None` if the trials do not allow one.
+    /// The 95% confidence interval; `None` if the trials do not allow one.
     pub fn interval(&self) -> Option<(f64, f64)> {
         self.ci_lo.zip(self.ci_hi)
     }

@@ -89,7 +89,11 @@ impl FixBench<'_> {
         }
 
         let aim = self.aim(&plan.target)?;
-        let own = self.case.goals.iter().map(|goal| goal.text.clone());
+        let own = self
+            .case
+            .thresholds
+            .iter()
+            .map(|threshold| threshold.text.clone());
         let common = self.question(&own.unique().collect_vec(), Some(&plan.target.metric()));
 
         let mut fixes = vec![Fix {
@@ -127,8 +131,9 @@ impl FixBench<'_> {
 
     /// The thresholds on the target that the case does not pass; `None` if times are only guessed.
     fn aim(&self, target: &Target) -> Result<Option<Aim>, Error> {
-        let goals = self.case.goals.iter().filter(|it| target.is_subject_of(it));
-        let thresholds = goals.map(|goal| goal.text.clone()).unique().collect_vec();
+        let all = self.case.thresholds.iter();
+        let on_target = all.filter(|it| target.is_subject_of(it));
+        let thresholds = on_target.map(|it| it.text.clone()).unique().collect_vec();
         if self.depth == Depth::Glance || (thresholds.is_empty() && !target.is_of_flows()) {
             return Ok(None);
         }
@@ -142,7 +147,7 @@ impl FixBench<'_> {
             .iter()
             .filter(|it| it.status != Status::Pass);
         let failing = failing
-            .map(|check| check.goal.text.clone())
+            .map(|check| check.threshold.text.clone())
             .unique()
             .collect_vec();
         if !failing.is_empty() {
@@ -245,7 +250,7 @@ impl FixBench<'_> {
         let order = (1..fixes.len())
             .sorted_by(|&a, &b| status(a).cmp(&status(b)).then(cost(a).total_cmp(&cost(b))));
 
-        let has_verdicts = !decision.goals().is_empty();
+        let has_verdicts = !decision.thresholds().is_empty();
         let for_scenario = |setting: &String| self.single_case.for_whole_scenario(setting);
         let tested = order.map(|case| {
             TestedFix::new(

@@ -8,13 +8,13 @@ mod error;
 mod estimate;
 #[doc(hidden)]
 pub mod fixes;
-mod goal_check;
 mod options;
 #[doc(hidden)]
 pub mod pipeline;
 mod query;
 mod results;
 mod run;
+mod threshold_check;
 mod why;
 
 #[doc(hidden)]
@@ -35,9 +35,9 @@ pub use edgelag_scenario::SCHEMA as SCENARIO_SCHEMA;
 pub use edits::{Edits, quote};
 pub use error::{Error, Mistake, ScenarioError};
 pub use estimate::Estimate;
-pub use goal_check::GoalCheck;
 pub use options::Options;
 pub use query::Query;
 pub use results::Results;
 pub use run::run;
+pub use threshold_check::ThresholdCheck;
 pub use why::{Diagnosis, why};

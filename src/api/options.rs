@@ -71,16 +71,17 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Sets a goal, such as `staleness.max < 5s`. Can be called several times; together, these
-    /// goals replace those of the scenario.
+    /// Sets a threshold, such as `staleness.max < 5s`. Can be called several times; together, these
+    /// thresholds replace those of the scenario.
     #[must_use]
-    pub fn require(mut self, goal: impl Into<String>) -> Self {
-        self.edits.require.push(goal.into());
+    pub fn require(mut self, threshold: impl Into<String>) -> Self {
+        self.edits.require.push(threshold.into());
         self
     }
 
     /// Chooses the passing case with the lowest value of a metric, such as `cost`, or
-    /// [solves](crate::Results::solved) for a setting, such as `servers`. Replaces any other objective.
+    /// [solves](crate::Results::solved) for a setting, such as `servers`. Replaces any other
+    /// objective.
     #[must_use]
     pub fn minimize(mut self, metric: impl Into<String>) -> Self {
         self.edits.minimize = Some(metric.into());
@@ -88,8 +89,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// As [`Options::minimize`], for the highest value of a metric or a setting, such as `hit_ratio`,
-    /// `ttl` or `traffic`.
+    /// As [`Options::minimize`], for the highest value of a metric or a setting, such as
+    /// `hit_ratio`, `ttl` or `traffic`.
     #[must_use]
     pub fn maximize(mut self, metric: impl Into<String>) -> Self {
         self.edits.maximize = Some(metric.into());
@@ -104,8 +105,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Changes a key of the scenario, such as `ttl=30s`. The end of a key is enough if only one
-    /// key has it. Can be called several times.
+    /// Changes a key of the scenario, such as `ttl=30s`. You can shorten a key to any unique
+    /// suffix. Can be called several times.
     #[must_use]
     pub fn set(mut self, edit: impl Into<String>) -> Self {
         self.edits.set.push(edit.into());

@@ -12,8 +12,8 @@ use crate::{CostPart, Metric, Op, Stage, Stat};
 /// A query for estimates of one metric.
 ///
 /// Without a location it selects the estimate for all locations together. Without a statistic it
-/// selects the first one that the metric has, as goals do. A namespace, a case or an operation is
-/// needed only if there are several. Without a phase it selects the whole run.
+/// selects the first one that the metric has, as thresholds do. A namespace, a case or an operation
+/// is needed only if there are several. Without a phase it selects the whole run.
 #[derive(Clone)]
 #[must_use]
 pub struct Query<'r> {

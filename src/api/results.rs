@@ -11,16 +11,16 @@ use edgelag_scenario::Scenario;
 
 use crate::document::ResultsDocument;
 use crate::estimate::Estimate;
-use crate::goal_check::GoalCheck;
 use crate::options::Options;
 use crate::pipeline::Findings;
 use crate::query::Query;
+use crate::threshold_check::ThresholdCheck;
 use crate::{Metric, Status};
 
-/// Results of a run: estimates with intervals, checks of goals, and the files that the command
+/// Results of a run: estimates with intervals, checks of thresholds, and the files that the command
 /// writes.
 ///
-/// They serialise to what `edgelag run --format json` prints.
+/// They serialize to what `edgelag run --format json` prints.
 pub struct Results {
     name: String,
     command: String,
@@ -86,13 +86,13 @@ impl Results {
         self.scenario.cases.iter().map(|case| case.label.as_str())
     }
 
-    /// The check of each goal in each case, in the order of `goals.csv`.
-    pub fn goals(&self) -> impl Iterator<Item = GoalCheck> + '_ {
-        GoalCheck::all(&self.findings.results)
+    /// The check of each threshold in each case, in the order of `thresholds.csv`.
+    pub fn thresholds(&self) -> impl Iterator<Item = ThresholdCheck> + '_ {
+        ThresholdCheck::all(&self.findings.results)
     }
 
-    /// Whether some case meets the goals, may meet them, or none does, as the exit code of
-    /// `edgelag run` says; `None` without goals.
+    /// Whether some case meets the thresholds, may meet them, or none does, as the exit code of
+    /// `edgelag run` says; `None` without thresholds.
     pub fn status(&self) -> Option<Status> {
         self.findings.results.decide(&self.scenario).outcome
     }

@@ -17,7 +17,7 @@ pub fn seconds<const N: u64>() -> Duration {
     Duration::from_nanos(N * 1_000_000_000)
 }
 
-/// A share of 100 %.
+/// A share of 100%.
 pub fn all() -> Probability {
     Probability::ONE
 }

@@ -46,11 +46,11 @@ impl Coordinates {
     }
 }
 
-/// Length of the shorter great-circle arc between two points, in kilometres: [0, 20 016].
+/// Length of the shorter great-circle arc between two points, in kilometers: [0, 20 016].
 ///
-/// Uses the haversine formula: exact to a millimetre, except within a few kilometres of the
-/// antipode, where rounding costs up to a metre. The result differs from the ellipsoid by at most
-/// 0.6 %.
+/// Uses the haversine formula: exact to a millimeter, except within a few kilometers of the
+/// antipode, where rounding costs up to a meter. The result differs from the ellipsoid by at most
+/// 0.6%.
 pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
     let north = haversine(b.latitude_deg - a.latitude_deg);
     let east = haversine(b.longitude_deg - a.longitude_deg);
@@ -83,7 +83,7 @@ crate::named! {
         RedSea = "Red Sea",
         /// `ME`: the Arabian peninsula, Iraq, Iran.
         MiddleEast = "Middle East",
-        /// `IN`: India and its neighbours, with Afghanistan.
+        /// `IN`: India and its neighbors, with Afghanistan.
         SouthAsia = "South Asia",
         /// `AS`: Mongolia to Indonesia, with Guam.
         EastAsia = "East Asia",
@@ -131,7 +131,7 @@ mod tests {
         let km = great_circle_km(a, b);
         assert!(
             (km - expected_km).abs() <= 1e-3,
-            "{km} km is not within a metre of {expected_km} km"
+            "{km} km is not within a meter of {expected_km} km"
         );
     }
 

@@ -2,7 +2,7 @@
 
 use super::{KeyId, Probability, RngStream, Version};
 
-/// The stream for the size of a key is labelled with the 32 bits of the key. The stream that
+/// The stream for the size of a key is labeled with the 32 bits of the key. The stream that
 /// decides whether the key exists has this bit set in addition, so that the two are independent.
 const EXISTENCE_STREAM: u64 = 1 << 32;
 

@@ -107,7 +107,7 @@ impl ListLimit {
 
 /// All lists and tables with a limit of their own.
 pub const LIST_LIMITS: &[ListLimit] = &[
-    ListLimit::new("require", 1_000, "goals"),
+    ListLimit::new("require", 1_000, "thresholds"),
     ListLimit::new("show", 100, "metrics"),
     ListLimit::new("namespace", NAMESPACES, "namespaces"),
     ListLimit::new("client", POPULATIONS, "client populations"),

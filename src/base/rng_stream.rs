@@ -51,7 +51,7 @@ impl RngStream {
         RngStream(mix(self.0 ^ label.wrapping_add(1).wrapping_mul(STEP)))
     }
 
-    /// The child of this node that is labelled by a name. Unlike an index, a name stays the same
+    /// The child of this node that is labeled by a name. Unlike an index, a name stays the same
     /// when the scenario gains other entities, so their addition does not change existing draws.
     #[must_use]
     pub fn named(self, name: &str) -> RngStream {
@@ -81,7 +81,7 @@ fn fnv1a(text: &str) -> u64 {
     hash
 }
 
-/// The finaliser of SplitMix64: a bijection whose output bits each depend on every input bit.
+/// The finalizer of SplitMix64: a bijection whose output bits each depend on every input bit.
 const fn mix(x: u64) -> u64 {
     let x = (x ^ (x >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     let x = (x ^ (x >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);

@@ -11,7 +11,7 @@ use edgelag_scenario::text::escape;
 use crate::escape::escape_hidden;
 use crate::terminal::write_message;
 
-/// The exit code if goals are missed, or if measurements or a history fail their check.
+/// The exit code if thresholds are missed, or if measurements or a history fail their check.
 pub const FAILED: u8 = 1;
 /// The exit code after a mistake in the arguments or the files.
 pub const USER_ERROR: u8 = 2;
@@ -25,7 +25,7 @@ pub(crate) const PARTIAL: u8 = 5;
 /// An error that ends a command.
 #[derive(Debug)]
 pub enum CliError {
-    /// A user error; the message may contain colour codes.
+    /// A user error; the message may contain color codes.
     User(String),
     /// An I/O or system error.
     Io(String),

@@ -11,7 +11,7 @@ const RESERVED_NAMES: [&str; 2] = [LOCALHOST, "fake-host"];
 /// The names under which a server may be reached.
 #[derive(Clone, Debug, Args)]
 pub struct Hosts {
-    /// Also answer requests for this host name, besides localhost and IP addresses; repeatable
+    /// Accept requests for this hostname, in addition to localhost and IP addresses; repeatable
     #[arg(long, value_name = "NAME")]
     allow_host: Vec<String>,
 }

@@ -114,7 +114,7 @@ impl Progress {
             state.last_line = Instant::now();
             let percent = share * 100.0;
             print_message(&format!(
-                "progress: {percent:.0} % of {} trials",
+                "progress: {percent:.0}% of {} trials",
                 state.trials
             ));
         }
@@ -134,7 +134,7 @@ fn bar_style() -> ProgressStyle {
             _ => write!(text, "about {:#} left", HumanDuration(state.eta())),
         };
     };
-    ProgressStyle::with_template("{prefix}{bar:40} {percent:>3} % of {msg}, {left}")
+    ProgressStyle::with_template("{prefix}{bar:40} {percent:>3}% of {msg}, {left}")
         .expect("the template is a constant")
         .with_key("left", time_left)
 }

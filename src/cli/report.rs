@@ -30,7 +30,7 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
 
 /// Recreates the report page of a results folder from `run.json`.
 fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
-    // Check before the folder is locked; read again afterwards, when no other run can replace the
+    // Check before the folder is locked; read again afterward, when no other run can replace the
     // manifest.
     read_manifest(&open(path)?)?;
     if args.needs_trials() {

@@ -1,4 +1,4 @@
-//! Fault injection: each command runs on a disk on which one step fails. Afterwards the folder
+//! Fault injection: each command runs on a disk on which one step fails. Afterward the folder
 //! holds either the old results or the new ones, complete, and no other files.
 
 use std::collections::BTreeMap;

@@ -33,8 +33,8 @@ pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;
 pub use summary::{
-    CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarise,
-    summarise_overall,
+    CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarize,
+    summarize_overall,
 };
 pub use trials::per_trial;
 pub use trials::{

@@ -29,7 +29,7 @@ pub struct Results {
     pub curves: Vec<Curves>,
     /// The faults, by case and namespace.
     pub faults: Vec<Faults>,
-    /// How each case does against its goals, in the order of `case_runs`.
+    /// How each case does against its thresholds, in the order of `case_runs`.
     pub assessments: Vec<Assessment>,
 }
 
@@ -58,7 +58,7 @@ impl CaseRun {
             .expect("a run is of a case of its scenario")
     }
 
-    /// Summarises the trials of a case.
+    /// Summarizes the trials of a case.
     pub(crate) fn new(outcome: &CaseTrials) -> CaseRun {
         CaseRun {
             label: outcome.case.label.clone(),
@@ -114,7 +114,7 @@ impl Results {
         }
     }
 
-    /// The checks of all goals, case by case, each with the assessment of its case.
+    /// The checks of all thresholds, case by case, each with the assessment of its case.
     pub fn checks(&self) -> impl Iterator<Item = (&Assessment, &Check)> {
         self.assessments.iter().flat_map(|assessment| {
             assessment

@@ -241,6 +241,6 @@ fn join(files: &[MeasurementFile], measured: &mut Measured) -> Option<RequestLog
 pub(crate) fn unused_places(places: &Places, known: &BTreeSet<&str>) -> Vec<String> {
     let unused = places.keys().filter(|name| !known.contains(name.as_str()));
     unused
-        .map(|name| format!("--place: the files have no place `{}`", escape(name)))
+        .map(|name| format!("--location: the files don't mention `{}`", escape(name)))
         .collect()
 }

@@ -59,10 +59,10 @@ pub struct Validated {
 }
 
 impl Validated {
-    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5 % for latencies,
-    /// 50 ms or 5 % for times to visibility, and 0.5 percentage points for shares is tolerated.
-    /// They differ if the whole 99.9 % interval of the difference is beyond that: users compare
-    /// dozens of values at once. They agree if the difference is tolerated, or if their 95 %
+    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5% for latencies,
+    /// 50 ms or 5% for times to visibility, and 0.5 percentage points for shares is tolerated.
+    /// They differ if the whole 99.9% interval of the difference is beyond that: users compare
+    /// dozens of values at once. They agree if the difference is tolerated, or if their 95%
     /// intervals overlap.
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
         let tolerance = tolerance(&measured, &predicted);
@@ -90,13 +90,13 @@ fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
 
 /// Whether two estimates agree, if they may differ by `tolerance`.
 fn judge(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
-    /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
+    /// The width of a 99.9% interval over ten trials, in that of a 95% interval.
     const WIDENING: f64 = 2.1;
     /// Agreement means little if the margin exceeds both this many tolerances and the value.
     const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
 
-    let measured_margin = margin_towards(measured, predicted.value);
-    let predicted_margin = margin_towards(predicted, measured.value);
+    let measured_margin = margin_toward(measured, predicted.value);
+    let predicted_margin = margin_toward(predicted, measured.value);
 
     // Percentiles hide how rare and long the longest times are. If the simulation is right, it
     // knows how much a mean of as many samples varies.
@@ -122,7 +122,7 @@ fn judge(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformit
 }
 
 /// How far the interval of an estimate reaches in the direction of `other`; 0 if it has none.
-fn margin_towards(estimate: &Estimate, other: f64) -> f64 {
+fn margin_toward(estimate: &Estimate, other: f64) -> f64 {
     let Some((low, high)) = estimate.interval else {
         return 0.0;
     };

@@ -132,7 +132,7 @@ impl Visibility {
     }
 
     /// The time in seconds after which a share of the writes is visible, counted from the commit: a
-    /// 95 % interval, which includes the time between two reads. Its end is infinite if too few
+    /// 95% interval, which includes the time between two reads. Its end is infinite if too few
     /// writes became visible.
     pub fn delay(&self, share: f64) -> (f64, f64) {
         let of_lower_bounds = self.delay_interval(share, |at_least, _| at_least);

@@ -29,7 +29,7 @@ enum MeasuredSpec {
     /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. A client
     /// uses the latencies of its population at its location; a coordinator uses the latencies of
     /// its quorum reads. Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM
-    /// 56(2), 2013) use 0.95, which adds about 5 % load.
+    /// 56(2), 2013) use 0.95, which adds about 5% load.
     Quantile(Probability),
 }
 
@@ -101,7 +101,7 @@ impl JsonSchema for HedgeAfter {
 /// Minimum number of measured reads for a quantile.
 const MIN_READS: u64 = 100;
 
-/// Latencies of all reads answered so far, with a resolution of about 1 %. Each `Measurer`, such as
+/// Latencies of all reads answered so far, with a resolution of about 1%. Each `Measurer`, such as
 /// a coordinator, has a separate histogram of the reads that it has measured.
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {

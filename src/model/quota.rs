@@ -20,8 +20,8 @@ pub struct QuotaSpec {
     pub reads: Option<RateLimit>,
     /// Maximum rate of writes to each partition; default unlimited.
     pub(crate) writes: Option<RateLimit>,
-    /// Number of partitions, to which successive keys belong in turn; default 1. With at least as
-    /// many partitions as keys, each key has these limits for itself.
+    /// Number of partitions; default 1. Keys are assigned round-robin, so with at least as many
+    /// partitions as keys, the limits apply per key.
     #[serde(default = "defaults::number::<u32, 1>")]
     pub partitions: u32,
 }

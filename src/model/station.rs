@@ -133,7 +133,7 @@ impl<T: JsonSchema + ServiceTable> JsonSchema for ServiceSpec<T> {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CacheService {
-    /// Time to answer a read from the cache; none by default.
+    /// Time to serve a cache hit; none by default.
     hit: Option<Dist<Duration>>,
     /// Time to store a fetched value in the cache; none by default.
     fill: Option<Dist<Duration>>,

@@ -13,7 +13,7 @@ pub struct Report<'a> {
     pub scenario: &'a str,
     /// The title; may be empty.
     pub title: &'a str,
-    /// The estimates, curves and checks of goals.
+    /// The estimates, curves and checks of thresholds.
     pub(crate) results: &'a Results,
     /// The differences of the variants, if they are compared.
     pub comparison: Option<&'a Comparison>,

@@ -81,7 +81,7 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
         uncached_reads += reads;
     }
 
-    loads.bits[from] += 8.0 * reads * namespace.catalogue.mean_size();
+    loads.bits[from] += 8.0 * reads * namespace.catalog.mean_size();
     if let Some((station, seconds)) =
         mean_service(case, namespace, ServerRole::Edge, ServiceKind::Hit, from)
     {
@@ -186,7 +186,7 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
         .sum();
 
     share_of_renewals(
-        namespace.catalogue.popularity(),
+        namespace.catalog.popularity(),
         reads,
         edge.lifetimes().mean_fresh,
     )

@@ -66,7 +66,7 @@ presets! {
     "workers-kv-instant" as "KV Instant":
         "Cloudflare Workers KV Instant, 2026: up to 1 MB, pushed to every city in about 0.1 s",
     "durable-objects" as "Durable Objects":
-        "Cloudflare Durable Objects: an object for each key, in a data centre near its creator",
+        "Cloudflare Durable Objects: an object for each key, in a data center near its creator",
 
     // Edge stores and caches.
     "fastly-kv" as "Fastly KV":
@@ -105,7 +105,7 @@ presets! {
         "Textbook: one primary with asynchronous backups, lag as published for TAO, reads at the \
          nearest replica",
     "tao" as "TAO":
-        "Facebook TAO, 2013: a master region, replicas less than 1 s behind for 85 % of the time",
+        "Facebook TAO, 2013: a master region, replicas less than 1 s behind for 85% of the time",
     "litefs" as "LiteFS":
         "LiteFS: a primary elected by lease, replicas that follow within milliseconds",
     "turso-embedded" as "Turso embedded":
@@ -148,9 +148,9 @@ presets! {
     "dynamo-quorum" as "Dynamo quorum":
         "Textbook: a Dynamo-style leaderless quorum over three continents, N=3 R=2 W=2",
     "cassandra-local-quorum" as "Cassandra":
-        "Apache Cassandra, LOCAL_QUORUM: a majority of the local data centre answers",
+        "Apache Cassandra, LOCAL_QUORUM: a majority of the local data center answers",
     "cassandra-each-quorum" as "Cassandra EACH_QUORUM":
-        "Apache Cassandra, EACH_QUORUM: writes wait for a majority in each data centre",
+        "Apache Cassandra, EACH_QUORUM: writes wait for a majority in each data center",
     "cassandra-one" as "Cassandra ONE":
         "Apache Cassandra, ONE: the nearest of six replicas answers",
     "riak" as "Riak":

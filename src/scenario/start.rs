@@ -93,12 +93,12 @@ fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
         0.0
     };
     let live = unexpired_values(case, index);
-    case.namespaces[index].catalogue.keep_existing(share, live);
+    case.namespaces[index].catalog.keep_existing(share, live);
 }
 
 /// The expected number of keys that have had an expiring write within its expiry.
 fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
-    let keys = &case.namespaces[index].catalogue;
+    let keys = &case.namespaces[index].catalog;
     let count = keys.count() as f64;
 
     let mut after_misses = 0.0;
@@ -252,7 +252,7 @@ fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
     if write_rate == 0.0 {
         return Duration::ZERO;
     }
-    let between_writes = case.namespaces[index].catalogue.count() as f64 / write_rate;
+    let between_writes = case.namespaces[index].catalog.count() as f64 / write_rate;
     Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes)
 }
 
@@ -547,7 +547,7 @@ fn has_plain_caches(case: &Case, index: NamespaceIx) -> bool {
 /// The time after which the caches have all keys, or have evicted what they got first.
 fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration {
     let namespace = &case.namespaces[index];
-    let key_count = namespace.catalogue.count() as f64;
+    let key_count = namespace.catalog.count() as f64;
     let sub_caches = namespace.tiers().map(|tier| tier.sub_caches).max();
     let requests = requests_to_see_all(&KeyMix::for_reads(case, index));
 
@@ -602,7 +602,7 @@ fn longest_lifetime(namespace: &Namespace) -> Duration {
 /// is known as the characteristic time of the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web
 /// caching systems, IEEE JSAC 20(7), 2002).
 fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
-    let key_count = case.namespaces[index].catalogue.count() as f64;
+    let key_count = case.namespaces[index].catalog.count() as f64;
     let keys = KeyMix::for_reads(case, index);
 
     // `requests_to_fill` is slow, and most locations have the same capacity, so its results are

@@ -72,7 +72,7 @@ impl Analyst {
         let scenario = Arc::clone(&self.scenario);
         let (sender, receiver) = oneshot::channel();
         tokio::task::spawn_blocking(move || {
-            let result = analyse_within_memory(&scenario, read, &|| sender.is_closed());
+            let result = analyze_within_memory(&scenario, read, &|| sender.is_closed());
             drop(turn);
             if let Some(result) = result.transpose() {
                 // A client that has left needs no answer.
@@ -91,7 +91,7 @@ impl Analyst {
 ///
 /// The size of a recording does not bound that of its replay: closed loops are not recorded, but
 /// simulated again.
-fn analyse_within_memory(
+fn analyze_within_memory(
     served: &ServedScenario,
     read: StaleRead,
     is_abandoned: &(dyn Fn() -> bool + Sync),
@@ -105,7 +105,7 @@ fn analyse_within_memory(
         refusal.get().is_none() && !is_abandoned()
     };
 
-    let result = analyse(served, read, &is_wanted);
+    let result = analyze(served, read, &is_wanted);
     match refusal.into_inner() {
         Some(error) => Err(AnalysisError::Refused(error)),
         None => result.map_err(AnalysisError::Failed),
@@ -113,7 +113,7 @@ fn analyse_within_memory(
 }
 
 /// Returns `None` if the analysis is no longer wanted.
-fn analyse(
+fn analyze(
     served: &ServedScenario,
     read: StaleRead,
     is_wanted: &(dyn Fn() -> bool + Sync),
@@ -127,7 +127,7 @@ fn analyse(
     let case = &replay.scenario.cases[0];
     let history = match record_trial_while(case, 0, is_wanted) {
         Ok((_, history)) => history,
-        Err(TrialError::Cancelled) => return Ok(None),
+        Err(TrialError::Canceled) => return Ok(None),
         Err(error) => return Err(CliError::user(error)),
     };
     if !is_wanted() {

@@ -15,7 +15,7 @@ use crate::clock::Pace;
 pub struct ServeArgs {
     #[command(flatten)]
     pub(crate) scenario: ScenarioArgs,
-    /// Address of the server. Other programs on this machine can use it; there is no authentication
+    /// Address to listen on. Other programs on this machine can use it; there is no authentication
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9100")]
     pub(crate) address: SocketAddr,
     #[command(flatten)]
@@ -27,7 +27,7 @@ pub struct ServeArgs {
     /// Simulated time after which the session ends
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::time)]
     pub(crate) duration: Duration,
-    /// Remove the clients of the scenario. By default they read the keys that you have put, which
+    /// Disable the scenario's clients. By default, they read the keys that you write, which
     /// keeps caches warm
     #[arg(long)]
     pub(crate) no_traffic: bool,

@@ -133,7 +133,7 @@ async fn serve_connection(
     server: &Server,
     connections: &Connections,
 ) {
-    // Otherwise the end of a long answer could wait for an acknowledgement. The answer is complete
+    // Otherwise the end of a long answer could wait for an acknowledgment. The answer is complete
     // even without it.
     let _ = stream.set_nodelay(true);
 

@@ -108,7 +108,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     };
 
     let mut versions = Vec::new();
-    for key in (0..namespace.spec.catalogue.count() as u32).map(KeyId) {
+    for key in (0..namespace.spec.catalog.count() as u32).map(KeyId) {
         let held: Vec<Version> = namespace
             .placement
             .replicas()

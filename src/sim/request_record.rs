@@ -252,7 +252,7 @@ pub(crate) struct EarlierAttempts {
 pub(crate) struct AttemptTimer {
     /// A copy of the operation as its client sent it, to hedge it or to let it fail.
     pub(crate) original: OpId,
-    /// Tells its events from those of attempts that have ended: timers are never cancelled.
+    /// Tells its events from those of attempts that have ended: timers are never canceled.
     pub(crate) number: u32,
 }
 

@@ -94,7 +94,7 @@ fn complete(
     measure_storage(trial, observations);
     polls::count_polls_of_followers(trial, observations);
     if !isolated::draw(trial, observations, on_progress) {
-        return Err(TrialError::Cancelled);
+        return Err(TrialError::Canceled);
     }
     Ok(())
 }
@@ -342,6 +342,6 @@ fn measure_storage(trial: &Trial, observations: &mut Observations) {
             continue;
         }
 
-        tally.stored_bytes = namespace.catalogue.initial_bytes(trial.stream(namespace));
+        tally.stored_bytes = namespace.catalog.initial_bytes(trial.stream(namespace));
     }
 }

@@ -9,9 +9,9 @@ use edgelag_base::Time;
 /// Why a trial ended early.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum TrialError {
-    /// The progress callback cancelled the trial.
-    #[error("the trial was cancelled")]
-    Cancelled,
+    /// The progress callback canceled the trial.
+    #[error("the trial was canceled")]
+    Canceled,
     /// The trial has exceeded a limit.
     #[error("{0}")]
     Overrun(#[from] Box<Overrun>),

@@ -25,9 +25,9 @@ const MAX_LISTED_ADDITIONS: u32 = 256;
 /// small values lie in buckets of that width.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
-    /// Within 0.1 % of the value.
+    /// Within 0.1% of the value.
     Fine,
-    /// Within 1 % of the value; for data kept per location.
+    /// Within 1% of the value; for data kept per location.
     Coarse,
 }
 

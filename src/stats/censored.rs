@@ -197,8 +197,8 @@ mod tests {
         sampled_censored(&trials, &[share])[0].estimate
     }
 
-    /// By hand: the median of ten durations from 1 to 10 s is 5 s. Its 95 % interval goes from the
-    /// second to the ninth (any table of order statistics: 97.9 %).
+    /// By hand: the median of ten durations from 1 to 10 s is 5 s. Its 95% interval goes from the
+    /// second to the ninth (any table of order statistics: 97.9%).
     #[test]
     fn uncensored_data_give_the_interval_of_order_statistics() {
         let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
@@ -234,7 +234,7 @@ mod tests {
     }
 
     /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of
-    /// 1 − 0.5^10 = 99.9 %. Four durations are not enough.
+    /// 1 − 0.5^10 = 99.9%. Four durations are not enough.
     #[test]
     fn a_median_beyond_the_observed_time_is_infinite() {
         let of_ten = estimate_quantile([Censored(50.0); 10], 0.5);
@@ -258,7 +258,7 @@ mod tests {
     }
 
     /// The intervals of the median (6.93 s) and of the ninth decile (23.0 s) of [`draw_duration`]
-    /// contain these values in at least 95 % of 2,000 runs, less three standard errors.
+    /// contain these values in at least 95% of 2,000 runs, less three standard errors.
     #[test]
     fn censored_intervals_contain_the_true_quantile() {
         const RUNS: u64 = 2_000;

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{CONFIDENCE, InterimAnalyses, TrialVariation};
 
-/// A value over all trials with its 95 % confidence interval.
+/// A value over all trials with its 95% confidence interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
 pub struct Estimate {
     /// The point estimate, in the unit of the data.

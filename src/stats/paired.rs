@@ -11,7 +11,7 @@ use super::{CONFIDENCE, InterimAnalyses, SampledEstimate, TrialVariation};
 pub struct Difference {
     /// The second estimate minus the first.
     pub value: f64,
-    /// The 95 % interval; `None` if the trials do not allow one.
+    /// The 95% interval; `None` if the trials do not allow one.
     pub interval: Option<(f64, f64)>,
 }
 
@@ -252,7 +252,7 @@ mod tests {
         2.0 * half_width_of_mean(&sampled.variation.deviations, CONFIDENCE).unwrap()
     }
 
-    /// The true difference of [`draw_variants`] is 0.2. Between 93.5 and 96.5 % of 4,000 intervals
+    /// The true difference of [`draw_variants`] is 0.2. Between 93.5 and 96.5% of 4,000 intervals
     /// must contain it (five standard deviations of the binomial are 1.7 points). Paired intervals
     /// are √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 times as wide as those of independent variants.
     #[test]

@@ -4,7 +4,7 @@ use super::CONFIDENCE;
 use super::pooled::PooledDistribution;
 use super::sampling_distributions::student_t;
 
-/// The margins for which ends are kept, as multiples of the margin at 95 %.
+/// The margins for which ends are kept, as multiples of the margin at 95%.
 const WIDENINGS: [f64; 10] = [1.0, 1.2, 1.35, 1.5, 1.7, 2.0, 2.5, 4.0, 8.0, f64::INFINITY];
 
 /// Woodruff's interval of a quantile (Confidence intervals for medians and other position measures,
@@ -24,7 +24,7 @@ pub(crate) struct QuantileInterval {
 }
 
 impl QuantileInterval {
-    /// The interval of the quantile at `share`, which `trials` know within `margin` at 95 %.
+    /// The interval of the quantile at `share`, which `trials` know within `margin` at 95%.
     pub(crate) fn new(
         distribution: &PooledDistribution,
         share: f64,
@@ -38,10 +38,10 @@ impl QuantileInterval {
         }
     }
 
-    /// The ends at a confidence of 95 % or more. Above 95 %, they are rounded outwards to the next
+    /// The ends at a confidence of 95% or more. Above 95%, they are rounded outwards to the next
     /// that are kept.
     pub(crate) fn ends_at(&self, confidence: f64) -> Option<(f64, f64)> {
-        /// A confidence that was adjusted for a single analysis is 95 % only up to rounding.
+        /// A confidence that was adjusted for a single analysis is 95% only up to rounding.
         const ROUNDING: f64 = 1e-9;
 
         let needed = student_t(self.trials, confidence)? / student_t(self.trials, CONFIDENCE)?;

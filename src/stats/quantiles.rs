@@ -11,7 +11,7 @@ use super::{CONFIDENCE, Estimate, Histogram, QuantileInterval, SampledEstimate, 
 const MIN_TAIL_VALUES: f64 = 10.0;
 
 /// An interval needs the equivalent of this many independent values on each side of the quantile.
-/// With fewer, more than 2.5 % of all runs see no value beyond the true quantile: e^−3.69 = 0.025.
+/// With fewer, more than 2.5% of all runs see no value beyond the true quantile: e^−3.69 = 0.025.
 const MIN_INDEPENDENT_TAIL_VALUES: f64 = 3.69;
 
 /// The variance that rounding to whole values adds to a count (Sheppard's correction). Without it,
@@ -111,7 +111,7 @@ fn effective_trials(trials: &[WeightedTrial]) -> usize {
 
 /// The variance of the share of the values up to a fixed value, with trials as independent units.
 ///
-/// A heavy trial pulls the quantile towards itself, which shrinks its residual. The divisor undoes
+/// A heavy trial pulls the quantile toward itself, which shrinks its residual. The divisor undoes
 /// this (Bell and McCaffrey, Survey Methodology 28, 2002); for n equal trials it is (n − 1) / n.
 fn variance_of_share(trials: &[WeightedTrial], weight: f64, residuals: &[f64]) -> f64 {
     let mut variance = 0.0;
@@ -285,7 +285,7 @@ mod tests {
         assert_eq!(interval(&one_has_the_tail, 0.99), None);
     }
 
-    /// Five analyses need a confidence of 99 %. With five trials, that is 4.604 / 2.776 = 1.66
+    /// Five analyses need a confidence of 99%. With five trials, that is 4.604 / 2.776 = 1.66
     /// times the margin, and in a uniform distribution as many times the width.
     #[test]
     fn interim_analyses_widen_the_interval() {

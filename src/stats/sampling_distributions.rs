@@ -23,7 +23,7 @@ pub(crate) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
 
 /// The two-sided quantile of Student's t for a mean over `trials`; `None` below two trials.
 pub(crate) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
-    /// The quantiles at 95 %, by number of trials. Computing one is slow, and a run has tens of
+    /// The quantiles at 95%, by number of trials. Computing one is slow, and a run has tens of
     /// thousands of estimates over the same number of trials.
     static CACHE: [OnceLock<f64>; 256] = [const { OnceLock::new() }; 256];
 

@@ -18,7 +18,7 @@ pub struct TrialVariation {
     /// standard error is the standard error of the estimate. Empty if the estimate does not consist
     /// of one value per trial.
     pub deviations: Vec<f64>,
-    /// How often the trials were analysed before the run ended.
+    /// How often the trials were analyzed before the run ended.
     pub analyses: InterimAnalyses,
     /// For shares between 0 and 1: the number of independent chances.
     pub independent_chances: Option<u64>,
@@ -211,7 +211,7 @@ pub(crate) fn zero_event_bound(chances: f64, confidence: f64) -> f64 {
 
 /// The upper bound of the rate of an event that occurred in a share of independent chances.
 fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
-    /// With more chances the exact bound is slow, and the approximation is within 0.4 %.
+    /// With more chances the exact bound is slow, and the approximation is within 0.4%.
     const MAX_EXACT_CHANCES: f64 = 10_000.0;
 
     let chances = chances as f64;
@@ -240,8 +240,8 @@ fn gamma_range(shape: f64, confidence: f64) -> (f64, f64) {
     (least, gamma_quantile(shape, z))
 }
 
-/// The quantile of a gamma variable with mean 1 that corresponds to the normal quantile `z`. Its cube
-/// root is nearly normal (Wilson and Hilferty, The distribution of chi-square, PNAS 17, 1931).
+/// The quantile of a gamma variable with mean 1 that corresponds to the normal quantile `z`. Its
+/// cube root is nearly normal (Wilson and Hilferty, The distribution of chi-square, PNAS 17, 1931).
 fn gamma_quantile(shape: f64, z: f64) -> f64 {
     (1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt())).powi(3)
 }
@@ -267,7 +267,7 @@ mod tests {
         assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);
     }
 
-    /// One event in 10 chances: the 95 % upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
+    /// One event in 10 chances: the 95% upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
     /// which gives 0.39416 (any table of Clopper and Pearson's limits).
     #[test]
     fn rare_events_have_the_exact_binomial_bound() {

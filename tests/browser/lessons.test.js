@@ -27,7 +27,7 @@ const CAUSES = new Map([
   [13, ["Washington down", "30.000 s Atlanta takes over"]],
 ]);
 
-const UNMET_GOAL = "#task-goals li:not([data-status=pass])";
+const UNMET_THRESHOLD = "#task-thresholds li:not([data-status=pass])";
 
 /** In the page: the stores that disagree with the clock, their ARIA label or the timeline. */
 function contradictoryStores() {
@@ -86,7 +86,7 @@ class Student extends Tab {
     // The end of the first run must neither clear the prediction nor give the answer away.
     await this.waitForRun();
     assertIncludes(await this.text("#lesson"), collapseSpaces(question));
-    assert.equal(await this.sees("#figure, #task-goals"), false);
+    assert.equal(await this.sees("#figure, #task-thresholds"), false);
 
     await this.first("#prediction button").click();
     await this.first("#lesson.revealed").waitFor();
@@ -127,18 +127,18 @@ class Student extends Tab {
   async solveTask(lesson) {
     const { figure, controls } = lesson;
     assert.equal(await this.text("#task-status"), "With the settings of the story");
-    assert.equal(await this.sees(UNMET_GOAL), true);
+    assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 
     // In lesson 1, the task and the question are about different metrics.
     if (figure.reading !== "setting" && lessonNumber(lesson) !== 1) {
-      assert.equal(await this.text("#task-goals .value"), valueText(figure));
+      assert.equal(await this.text("#task-thresholds .value"), valueText(figure));
     }
 
     for (const [index, { solution }] of controls.entries()) await this.choose(index, solution);
     await this.waitForRun();
     assert.equal(await this.text("#task-status"), "Task solved ✓");
-    assert.equal(await this.sees(UNMET_GOAL), false);
+    assert.equal(await this.sees(UNMET_THRESHOLD), false);
     assert.equal(await this.sees("[data-part=summary]"), true);
     if (lesson.moments) {
       // These fixes prevent the stale reads of the story. Others only make them rarer.

@@ -84,7 +84,7 @@ pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
 }
 
 /// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
-/// each key changes every 600 s, so about 7 % of the reads are stale.
+/// each key changes every 600 s, so about 7% of the reads are stale.
 #[test]
 fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
     let summary = summary_of(include_str!("answers/registry.toml"), "--trials 5", 0);
@@ -120,7 +120,7 @@ fn a_maximum_does_not_tie_with_the_best() {
 /// to their end. DynamoDB lags by about a second.
 #[test]
 #[ignore = "slow"]
-fn the_slowest_system_misses_the_goal_although_the_run_is_short() {
+fn the_slowest_system_misses_the_threshold_although_the_run_is_short() {
     let scenario = format!(
         "require = ['staleness.p99 < 5s']\n{}",
         include_str!("answers/three-systems.toml")
@@ -184,7 +184,7 @@ fn systems_in_different_regions_are_said_to_be_so() {
 /// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
 #[test]
 #[ignore = "slow"]
-fn a_setting_that_the_system_forbids_meets_no_goal() {
+fn a_setting_that_the_system_forbids_meets_no_threshold() {
     let summary = summary_of(include_str!("answers/short-ttl.toml"), "", 1);
     let lines = &summary.lines;
 
@@ -212,7 +212,7 @@ fn the_closest_placement_is_judged_by_its_worst_city() {
     );
 }
 
-/// By hand: the standby misses the writes of 60 s in a run of 200 s, which are 30 %. Three
+/// By hand: the standby misses the writes of 60 s in a run of 200 s, which are 30%. Three
 /// standard deviations of 6,000 writes are 1.8 points.
 #[test]
 fn lost_writes_come_first() {
@@ -245,13 +245,13 @@ fn cases_that_the_trials_cannot_separate_are_both_the_best() {
 
 /// Old values last for about the TTL. The order of the values on the command line does not matter.
 #[test]
-fn the_values_that_meet_a_goal_are_named_even_if_they_are_many() {
+fn the_values_that_meet_a_threshold_are_named_even_if_they_are_many() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
     let lines = summary_of(FEW_KEYS, options, 0).lines;
     assert_eq!(lines[0], "PASS: 6 of 7 cases pass: TTL 1 s to 6 s");
 }
 
-/// 200,000 reads a second of 1 ms keep 200 servers busy: 95 % of 210, and 83 % of 240.
+/// 200,000 reads a second of 1 ms keep 200 servers busy: 95% of 210, and 83% of 240.
 #[test]
 #[ignore = "slow"]
 fn the_numbers_of_servers_that_suffice_are_named() {
@@ -379,7 +379,8 @@ fn a_shared_cache_is_said_to_relieve_the_origin() {
     assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
 }
 
-/// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the time.
+/// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the
+/// time.
 #[test]
 fn reads_that_find_nothing_are_reported_without_being_asked_for() {
     let scenario = include_str!("answers/examples/periodic-job.toml");
@@ -600,8 +601,8 @@ fn a_percentile_of_a_few_operations_is_no_difference() {
     }
 }
 
-/// By hand: 24 writes a day are each hidden for half a TTL, so 0.03% of reads are stale. Purges that
-/// take no time leave none.
+/// By hand: 24 writes a day are each hidden for half a TTL, so 0.03% of reads are stale. Purges
+/// that take no time leave none.
 #[test]
 #[ignore = "slow"]
 fn a_cure_beats_a_rare_share_that_every_trial_shows() {

@@ -63,33 +63,33 @@ fn no_arguments_give_the_usage() {
         .exits(2)
         .prints_nothing()
         .stderr_eq(str![[r#"
-Simulate staleness and latency of a geo-distributed key-value store
+Simulate latency and stale reads in geo-replicated key-value stores
 
 Usage: edgelag [OPTIONS] <COMMAND>
 
 Simulate:
-  new        Write a commented scenario to start from
+  new        Create a starter scenario
   check      Validate a scenario and show what it would run
-  run        Simulate a scenario, compare systems or settings, check goals
-  why        Explain stale reads: their cause, and what prevents them
-  report     Combine shards or saved trials into results; recreate the page
+  run        Run a scenario, compare systems, and check thresholds
+  why        Explain a stale read and compare fixes
+  report     Merge shards or saved trials, or rebuild the HTML report
 
 Measure a real store:
-  probe      Measure how stale the reads of a real store are
-  calibrate  Turn your own measurements into a part of a scenario
-  validate   Compare what a scenario predicts with what you measured
+  probe      Measure staleness in a real store
+  calibrate  Derive scenario settings from logs and benchmarks
+  validate   Compare a scenario's predictions with your measurements
 
 Test your code:
   serve      Serve the simulated store to Workers, wrangler and tests
   history    Export the operations of one trial
 
 Learn and look up:
-  play       Catch an old value, take lessons and try scenarios in the browser
-  list       Show the built-in presets, prices, places or metrics
+  play       Start the game, lessons, and playground for your browser
+  list       List the built-in presets, prices, locations, or metrics
   generate   Print a JSON Schema, shell completions or manual pages
 
 Options:
-      --color <WHEN>  When to colour the output [default: auto] [possible values: auto, always,
+      --color <WHEN>  When to color the output [default: auto] [possible values: auto, always,
                       never]
   -h, --help          Print help
   -V, --version       Print version
@@ -427,21 +427,21 @@ fn the_seed_is_printed_or_recorded() {
     );
 }
 
-/// If the stream is a pipe, messages have colour only on request.
+/// If the stream is a pipe, messages have color only on request.
 #[test]
-fn colour_follows_the_options() {
+fn color_follows_the_options() {
     let folder = Folder::with_small();
-    let coloured = |args: &str, name: &str, value: &str| {
+    let colored = |args: &str, name: &str, value: &str| {
         let run = folder
             .edgelag(&format!("check small.toml --set x=1 {args}"))
             .env(name, value);
         run.run().exits(2).stderr().contains('\u{1b}')
     };
-    assert!(!coloured("", "TERM", "xterm"));
-    assert!(coloured("--color always", "TERM", "xterm"));
-    assert!(coloured("", "CLICOLOR_FORCE", "1"));
-    assert!(!coloured("", "NO_COLOR", "1"));
-    assert!(!coloured("--color never", "CLICOLOR_FORCE", "1"));
+    assert!(!colored("", "TERM", "xterm"));
+    assert!(colored("--color always", "TERM", "xterm"));
+    assert!(colored("", "CLICOLOR_FORCE", "1"));
+    assert!(!colored("", "NO_COLOR", "1"));
+    assert!(!colored("--color never", "CLICOLOR_FORCE", "1"));
 }
 
 #[test]
@@ -503,7 +503,7 @@ created scenario.schema.json, the JSON Schema for editor support
         .exits(2)
         .stderr_eq(str![[r#"
 error: my.toml already exists
-  = help: write to another place, move the file, or replace it with --force
+  = help: write to another path, move the file, or replace it with --force
 
 "#]]);
 

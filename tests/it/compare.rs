@@ -238,10 +238,10 @@ fn verdicts_appear_in_text_tables_and_json() {
         .find(|row| is_of_all_reads(row, "stale_rate"))
         .unwrap();
     for (case, column) in [("weak", "value_a"), ("strict", "value_b")] {
-        let summarised = summary
+        let summarized = summary
             .iter()
             .find(|row| row["case"] == case && is_of_all_reads(row, "stale_rate"));
-        assert_eq!(compared[column], summarised.unwrap()["value"]);
+        assert_eq!(compared[column], summarized.unwrap()["value"]);
     }
 }
 
@@ -434,7 +434,7 @@ fn files_are_compared_at_their_common_locations() {
 }
 
 /// Every read takes exactly one round trip, so each difference is significant. Only one of more
-/// than 5 % is worth a line.
+/// than 5% is worth a line.
 #[test]
 fn small_differences_are_left_to_the_table() {
     let text = indoc! {r#"
@@ -595,7 +595,7 @@ fn the_library_compares_scenarios_without_files() {
         scenario::load_side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any)
             .unwrap();
     let outcomes = outcomes(&scenario);
-    let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
+    let comparison = experiment::compare(&outcomes, &experiment::summarize(&outcomes));
 
     assert!(
         comparison

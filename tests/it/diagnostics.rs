@@ -80,7 +80,7 @@ error: `2` has no unit
 }
 
 #[test]
-fn more_acknowledgements_than_replicas() {
+fn more_acknowledgments_than_replicas() {
     says(
         &small(&[("w = 2", "w = 4")]),
         str![[r#"
@@ -118,7 +118,7 @@ error: unknown location `Mordor-upon-Sea`
 15 | at = "Mordor-upon-Sea"
    |      ^^^^^^^^^^^^^^^^^
    |
-   = help: pick one from `edgelag list places`, or define it under [locations.own]
+   = help: pick one from `edgelag list locations`, or define it under [locations.own]
 
 "#]],
     );

@@ -103,7 +103,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
         1,
         &[
             "committed at @",
-            "acknowledgement from copy-1",
+            "acknowledgment from copy-1",
             "from the replica in copy-2 at @",
             "and copy-2 at @",
         ],

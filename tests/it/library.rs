@@ -186,11 +186,14 @@ fn a_query_selects_a_phase() {
 }
 
 #[test]
-fn goals_have_checks() {
+fn thresholds_have_checks() {
     let results = results(&Options::new());
     assert_eq!(results.status(), Some(Status::Pass));
     assert_eq!(
-        results.goals().map(|goal| goal.goal).collect::<Vec<_>>(),
+        results
+            .thresholds()
+            .map(|threshold| threshold.threshold)
+            .collect::<Vec<_>>(),
         [r#"stale_rate{op="read"} < 90%"#]
     );
 }

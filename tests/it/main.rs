@@ -38,8 +38,6 @@ mod docs;
 mod flows;
 /// The game's page, and the results stored in it.
 mod game;
-/// Goals, their checks, and the search.
-mod goals;
 /// The published results and the README's output.
 mod goldens;
 /// The command `history export`.
@@ -84,6 +82,8 @@ mod sweep;
 mod switched_off;
 /// Output for people and for CI services.
 mod terminal;
+/// Thresholds, their checks, and the search.
+mod thresholds;
 /// Rules for the source tree.
 mod tidy;
 /// The values of single trials.

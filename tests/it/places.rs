@@ -121,10 +121,10 @@ error: unknown key `tops`
     );
 }
 
-/// The output of `list places`.
+/// The output of `list locations`.
 fn listed(filter: &str) -> String {
     Folder::empty()
-        .edgelag(&format!("list places {filter}"))
+        .edgelag(&format!("list locations {filter}"))
         .run()
         .exits(0)
         .stdout()
@@ -157,7 +157,7 @@ fn places_are_listed() {
     assert!(listed("GND").contains(" ~4 k  "));
 
     Folder::empty()
-        .edgelag("list places atlantis")
+        .edgelag("list locations atlantis")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"

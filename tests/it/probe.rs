@@ -206,7 +206,7 @@ fn an_existing_file_is_kept_and_missing_writes_are_reported() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: a.toml already exists
-  = help: write to another place, move the file, or replace it with --force
+  = help: write to another path, move the file, or replace it with --force
 
 "#]]);
     assert_eq!(folder.text("a.toml"), "precious");

@@ -4,8 +4,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{Folder, interrupted};
 
-/// One key behind a TTL of 4 s, with λ = 2 reads/s and μ = 0.1 writes/s. The share of stale reads is
-/// λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63 % (closed form A1).
+/// One key behind a TTL of 4 s, with λ = 2 reads/s and μ = 0.1 writes/s. The share of stale reads
+/// is λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63% (closed form A1).
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -39,7 +39,8 @@ fn an_easy_question_takes_one_round() {
     }
 }
 
-/// With a TTL of a day, nearly every read is stale. Caches that had just been filled would hide that.
+/// With a TTL of a day, nearly every read is stale. Caches that had just been filled would hide
+/// that.
 #[test]
 fn a_short_duration_does_not_shorten_the_warm_up() {
     let command = "run s.toml --set ttl=24h --duration 10s --require stale_rate<90%";
@@ -92,7 +93,8 @@ fn a_slow_stream_of_changes_has_settled_before_the_measurement() {
     folder.edgelag(command).run().exits(1);
 }
 
-/// A fifth of the reads miss, which loads the server to 88%. Empty caches would ask five times as much.
+/// A fifth of the reads miss, which loads the server to 88%. Empty caches would ask five times as
+/// much.
 #[test]
 fn filling_the_caches_leaves_no_backlog() {
     let folder = Folder::empty().file(
@@ -188,8 +190,8 @@ fn an_overloaded_case_is_a_failed_row() {
     let summary = folder.edgelag(command).run().exits(0).sentences();
     assert!(summary.contains("110 reads/s fails: overload"), "{summary}");
 
-    let goals = folder.table("out/goals.csv");
-    let reasons = goals.iter().filter(|row| row["kind"] == "require");
+    let thresholds = folder.table("out/thresholds.csv");
+    let reasons = thresholds.iter().filter(|row| row["kind"] == "require");
     let reasons: Vec<&str> = reasons.map(|row| row["reason"].as_str()).collect();
     assert_eq!(reasons, ["", "overloaded", "overloaded"]);
 }
@@ -245,7 +247,8 @@ fn closed_loops_reach_their_steady_throughput() {
     }
 }
 
-/// By hand: one client fetches 20 keys in 4 s. It then has 16 s of hits at 1,000/s until they expire.
+/// By hand: one client fetches 20 keys in 4 s. It then has 16 s of hits at 1,000/s until they
+/// expire.
 #[test]
 fn a_closed_loop_is_measured_after_its_cache_has_filled() {
     let scenario = "require = ['throughput > 700/s', 'throughput < 900/s']

@@ -67,10 +67,10 @@ fn wrong_clock(error: &str) -> String {
 }
 
 /// If the clock of n1 is 2 s ahead, a write of the two other nodes is discarded if n1 has written
-/// its key in the last 2 s: 2/3 (1 − e^−0.2) = 12.1 %. If it is 3 s behind, a write of n1 is
-/// discarded if another node has done so in 3 s: 1/3 (1 − e^−0.6) = 15.0 %. As many read-backs miss
+/// its key in the last 2 s: 2/3 (1 − e^−0.2) = 12.1%. If it is 3 s behind, a write of n1 is
+/// discarded if another node has done so in 3 s: 1/3 (1 − e^−0.6) = 15.0%. As many read-backs miss
 /// their write. The first seconds have fewer predecessors, and another write may come within the
-/// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8 % of the share.
+/// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8% of the share.
 #[test]
 #[ignore = "slow"]
 fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
@@ -212,7 +212,7 @@ fn reads_of_the_past(age: &str, rtt: &str) -> String {
     "}
 }
 
-/// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3 % of the reads of 10 s ago are stale. None
+/// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3% of the reads of 10 s ago are stale. None
 /// is stale because of its replica: even one that is further behind waits for that state.
 #[test]
 fn reads_of_the_past_are_a_cause_of_their_own() {

@@ -13,7 +13,7 @@ use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::Folder;
 
-/// The number of columns of a line, without codes for colours.
+/// The number of columns of a line, without codes for colors.
 fn width(line: &str) -> usize {
     let parts = line.split('\u{1b}').enumerate();
     let visible = parts.map(|(at, part)| {

@@ -1,6 +1,6 @@
 //! Rules for the source tree that no lint can check.
 
-mod colours;
+mod colors;
 mod cycles;
 mod style;
 

@@ -55,7 +55,7 @@ fn exponential(mean: f64, share: f64) -> f64 {
     -mean * (1.0 - share).ln()
 }
 
-fn as_modelled(round_trip: f64, share: f64) -> f64 {
+fn as_modeled(round_trip: f64, share: f64) -> f64 {
     round_trip + exponential(10.0, share)
 }
 
@@ -107,7 +107,7 @@ fn a_row_that_cannot_be_read_is_an_error() {
 fn a_chart_shows_both() {
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
-        .file("measured.csv", table(as_modelled, 50_000));
+        .file("measured.csv", table(as_modeled, 50_000));
     let ran = folder
         .edgelag("validate s.toml measured.csv --chart new/chart.svg")
         .run()
@@ -130,7 +130,7 @@ fn a_chart_of_many_values_shows_those_that_differ_and_counts_the_rest() {
     let mut row = "SIN,read,50000".to_owned();
     for percent in 50..90 {
         let excess = if percent >= 80 { 500.0 } else { 0.0 };
-        let latency = as_modelled(80.0, f64::from(percent) / 100.0) + excess;
+        let latency = as_modeled(80.0, f64::from(percent) / 100.0) + excess;
         header += &format!(",p{percent}_ms");
         row += &format!(",{latency}");
     }
@@ -183,32 +183,32 @@ fn few_samples_decide_nothing() {
         verdict: "Too few samples to tell",
         reason: "Measure for longer",
     };
-    conclusion.assert_follows_from(20, as_modelled);
+    conclusion.assert_follows_from(20, as_modeled);
 }
 
-/// A cache answers 30 % of the reads in Singapore within 1 ms.
+/// A cache answers 30% of the reads in Singapore within 1 ms.
 #[test]
-fn a_cache_that_the_scenario_lacks_is_recognised() {
+fn a_cache_that_the_scenario_lacks_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
-        verdict: "The simulation does not fit in one place only: reads in SIN.",
-        reason: "Something nearer answers a part of the reads, 25 % or more",
+        verdict: "The simulation differs in only one location: reads in SIN.",
+        reason: "Something closer serves some of the reads, 25% or more",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         if round_trip == 0.0 {
-            as_modelled(0.0, share)
+            as_modeled(0.0, share)
         } else if share < 0.3 {
             1.0
         } else {
-            as_modelled(round_trip, (share - 0.3) / 0.7)
+            as_modeled(round_trip, (share - 0.3) / 0.7)
         }
     });
 }
 
-/// One server at 95 % of its capacity: the time in the system is exponential with a mean of
+/// One server at 95% of its capacity: the time in the system is exponential with a mean of
 /// 10 ms / (1 − 0.95).
 #[test]
-fn a_saturated_store_is_recognised() {
+fn a_saturated_store_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "The store was saturated while you measured",
@@ -220,32 +220,32 @@ fn a_saturated_store_is_recognised() {
 }
 
 #[test]
-fn a_longer_round_trip_is_recognised() {
+fn a_longer_round_trip_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
-        verdict: "in one place only: reads in SIN",
+        verdict: "in only one location: reads in SIN",
         reason: "They take longer than predicted: check the round",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
-        as_modelled(1.5 * round_trip, share)
+        as_modeled(1.5 * round_trip, share)
     });
 }
 
 #[test]
-fn a_slower_store_is_recognised() {
+fn a_slower_store_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
         reason: "They take longer than predicted: check how long",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
-        as_modelled(round_trip + 15.0, share)
+        as_modeled(round_trip + 15.0, share)
     });
 }
 
 /// A lost packet is sent again after 200 ms.
 #[test]
-fn a_longer_tail_is_recognised() {
+fn a_longer_tail_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
@@ -253,19 +253,19 @@ fn a_longer_tail_is_recognised() {
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         let resending = if share > 0.98 { 200.0 } else { 0.0 };
-        as_modelled(round_trip, share) + resending
+        as_modeled(round_trip, share) + resending
     });
 }
 
 #[test]
-fn another_unit_is_recognised() {
+fn another_unit_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "reads in FRA, reads in SIN",
         reason: "Another unit?",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
-        1e3 * as_modelled(round_trip, share)
+        1e3 * as_modeled(round_trip, share)
     });
 }
 
@@ -274,7 +274,7 @@ fn k6_requests(round_trip: f64) -> String {
     let mut log = "metric_name,timestamp,metric_value,expected_response,method\n".to_owned();
     for request in 0..5_000u32 {
         let rank = (request + 2_500) * 7_919 % 5_000;
-        let millis = as_modelled(round_trip, (f64::from(rank) + 0.5) / 5e3);
+        let millis = as_modeled(round_trip, (f64::from(rank) + 0.5) / 5e3);
         log += &format!("http_req_duration,{request},{millis},true,GET\n");
     }
     log
@@ -286,7 +286,7 @@ fn k6_requests(round_trip: f64) -> String {
 fn the_same_measurements_have_many_forms() {
     let [fra, sin] = [0.0, 80.0].map(|round_trip| {
         [0.5, 0.9]
-            .map(|share| format!("{:.0}", 1e3 * as_modelled(round_trip, share)))
+            .map(|share| format!("{:.0}", 1e3 * as_modeled(round_trip, share)))
             .join(";")
     });
 
@@ -303,7 +303,7 @@ fn the_same_measurements_have_many_forms() {
         .file("k6-sin.csv", k6_requests(80.0));
 
     for (files, values) in [
-        ("all.csv --place east=SIN", "4 values agree"),
+        ("all.csv --location east=SIN", "4 values agree"),
         ("from-fra.csv from-sin.csv", "4 values agree"),
         ("k6-fra.csv k6-sin.csv", "16 values agree"),
     ] {
@@ -324,7 +324,7 @@ fn the_same_measurements_have_many_forms() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: the scenario has no location `east`
-  = help: name one of its locations: --place 'east=LOCATION'
+  = help: name one of its locations: --location 'east=LOCATION'
 
 "#]]);
 }
@@ -422,7 +422,7 @@ fn with_probe() -> Folder {
 fn validate_probe(round_trip: &str, options: &str) -> Ran {
     with_probe()
         .edgelag(&format!(
-            "validate s.toml probe.csv --place writer=FRA {options}"
+            "validate s.toml probe.csv --location writer=FRA {options}"
         ))
         .set(&format!("network.rtt.constant={round_trip}"))
         .run()
@@ -433,7 +433,7 @@ fn the_clients_of_a_probe_need_locations() {
     let ran = with_probe().edgelag("validate s.toml probe.csv").run();
     ran.exits(2).stderr_eq(str![[r#"
 error: the scenario has no location `writer`
-  = help: name one of its locations: --place 'writer=LOCATION'
+  = help: name one of its locations: --location 'writer=LOCATION'
 
 "#]]);
 }
@@ -607,10 +607,10 @@ fn a_place_that_names_nothing_gets_a_note() {
     let ran = Folder::empty()
         .file("s.toml", SCENARIO)
         .file("far.csv", "operation,count,p50_ms\nread,9000,86.9\n")
-        .edgelag("validate s.toml far.csv --place fra.csv=SIN")
+        .edgelag("validate s.toml far.csv --location fra.csv=SIN")
         .run();
     let notes = ran.stderr();
-    assert!(notes.contains("no place `fra.csv`"), "{notes}");
+    assert!(notes.contains("don't mention `fra.csv`"), "{notes}");
 }
 
 fn with_margin(millis: f64, margin: f64) -> Estimate {
@@ -644,7 +644,7 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
     assert_eq!(verdict_beside_182_ms(190.0, 1.0), Conformity::Pass);
 }
 
-/// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95 % intervals:
+/// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95% intervals:
 /// the median has a standard error of √(¼ / n) / φ(0) in normal scores, and the mean one of
 /// √((exp(σ²) − 1) / n) of its value.
 #[test]
@@ -705,7 +705,7 @@ fn the_first_signal_ends_every_kind_of_prediction() {
     "};
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
-        .file("table.csv", table(as_modelled, 1_000))
+        .file("table.csv", table(as_modeled, 1_000))
         .file("history.csv", history);
 
     for files in [

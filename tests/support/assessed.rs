@@ -1,10 +1,10 @@
-//! Runs scenarios through the library, up to the checks of their goals.
+//! Runs scenarios through the library, up to the checks of their thresholds.
 
 use edgelag_experiment::{self as experiment, Assessment, Check, FigureValue, Results};
 use edgelag_model::case::Figure;
 use edgelag_sim::Execution;
 
-use crate::fixtures::goals::requiring;
+use crate::fixtures::thresholds::requiring;
 use crate::lab;
 
 /// The assessment of each case, after all its trials.
@@ -15,14 +15,14 @@ pub fn assess_all(text: &str) -> Vec<Assessment> {
 }
 
 /// The assessment of a scenario that has one case.
-pub fn assess(goals: &[&str], text: &str) -> Assessment {
-    let [assessment] = assess_all(&requiring(goals, text)).try_into().unwrap();
+pub fn assess(thresholds: &[&str], text: &str) -> Assessment {
+    let [assessment] = assess_all(&requiring(thresholds, text)).try_into().unwrap();
     assessment
 }
 
 /// The first check of a scenario that has one case.
-pub fn check(goal: &str, text: &str) -> Check {
-    assess(&[goal], text).checks.remove(0)
+pub fn check(threshold: &str, text: &str) -> Check {
+    assess(&[threshold], text).checks.remove(0)
 }
 
 /// The first check about this figure.
@@ -30,7 +30,7 @@ pub fn check(goal: &str, text: &str) -> Check {
 pub fn check_of(assessment: &Assessment, figure: Figure) -> &Check {
     let mut checks = assessment.checks.iter();
     checks
-        .find(|check| check.goal.selection.figure == figure)
+        .find(|check| check.threshold.selection.figure == figure)
         .unwrap()
 }
 

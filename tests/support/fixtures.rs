@@ -3,7 +3,7 @@
 pub mod cost;
 pub mod coverage;
 pub mod flows;
-pub mod goals;
+pub mod thresholds;
 pub mod traces;
 pub mod tracing;
 pub mod workloads;

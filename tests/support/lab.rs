@@ -15,7 +15,7 @@ use crate::cards;
 
 /// Number of trials for comparisons with expected values.
 pub const TRIALS: u32 = 20;
-/// The 97.5 % quantile of Student's t with 19 degrees of freedom (any printed table).
+/// The 97.5% quantile of Student's t with 19 degrees of freedom (any printed table).
 const T_975: f64 = 2.093_024;
 /// Relative resolution of histograms.
 pub const RESOLUTION: f64 = 0.001;
@@ -130,7 +130,7 @@ pub fn outcomes(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
 
 /// The estimates of all cases.
 pub fn all_rows(outcomes: &[CaseTrials]) -> Vec<Row> {
-    experiment::summarise(outcomes).rows().cloned().collect()
+    experiment::summarize(outcomes).rows().cloned().collect()
 }
 
 /// The metric with this name. Fails the test if there is none.
@@ -202,7 +202,7 @@ impl Finding {
         Finding {
             label: outcome.case.label.clone(),
             curves: experiment::curves(&outcome).remove(0),
-            summary: experiment::summarise(std::slice::from_ref(&outcome)),
+            summary: experiment::summarize(std::slice::from_ref(&outcome)),
             station_scopes: outcome
                 .case
                 .stations
@@ -361,7 +361,7 @@ impl Finding {
     }
 
     /// The share of fresh reads at one point of the visibility curve of a source. Takes the nearest
-    /// point within 0.1 %, because points between configured delays are moved to where counts are
+    /// point within 0.1%, because points between configured delays are moved to where counts are
     /// exact.
     pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> Estimate {
         let off = |at: f64| (at - seconds).abs();
@@ -421,7 +421,7 @@ pub fn standard_error(estimate: &Estimate) -> f64 {
     (hi - estimate.value).max(estimate.value - lo) / T_975
 }
 
-/// Asserts agreement within four standard errors, and within 0.5 % unless the value is small.
+/// Asserts agreement within four standard errors, and within 0.5% unless the value is small.
 #[track_caller]
 pub fn agrees(what: &str, estimate: Estimate, expected: f64) {
     agrees_but_for(what, estimate, expected, 0.0);
@@ -446,7 +446,7 @@ pub fn agrees_within(share: f64, what: &str, estimate: Estimate, expected: f64, 
     let error = standard_error(&estimate);
     let z = if off == 0.0 { 0.0 } else { off / error };
     let comparison = format!(
-        "{what}: {:.7} for {expected:.7}, z = {z:.2}, {:+.3} %",
+        "{what}: {:.7} for {expected:.7}, z = {z:.2}, {:+.3}%",
         estimate.value,
         (estimate.value / expected - 1.0) * 100.0
     );

@@ -50,7 +50,7 @@ impl Text {
             _ => x,
         };
 
-        // The labels of a horizontal axis hang below their point; all others are centred on it.
+        // The labels of a horizontal axis hang below their point; all others are centered on it.
         let y = number(attributes, "y");
         let middle = match attribute(attributes, "dy") {
             Some("0.76em") => y + 0.45 * size,

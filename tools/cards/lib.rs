@@ -97,13 +97,13 @@ fn measure(
         settings.extend(clients_in(region, &everywhere.cases[0]));
     }
 
-    // A goal selects the row of its metric, and converts the published value to the unit of that
-    // row.
-    let goals: Vec<String> = figures
+    // A threshold selects the row of its metric, and converts the published value to the unit of
+    // that row.
+    let thresholds: Vec<String> = figures
         .iter()
         .map(|figure| format!("{} <= {}", figure.metric, figure.value))
         .collect();
-    settings.push(format!("require={}", toml::Value::from(goals.clone())));
+    settings.push(format!("require={}", toml::Value::from(thresholds.clone())));
 
     let scenario = load(preset, &settings)?;
     let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
@@ -111,8 +111,10 @@ fn measure(
     let checks = Results::new(&outcomes).assessments.remove(0).checks;
 
     let mut results = Vec::new();
-    for goal in &goals {
-        let result = checks.iter().find(|result| result.goal.text == *goal);
+    for threshold in &thresholds {
+        let result = checks
+            .iter()
+            .find(|result| result.threshold.text == *threshold);
         results.push(result.cloned());
     }
     Ok(results)
@@ -188,7 +190,7 @@ fn note_number(notes: &mut Vec<String>, note: String) -> usize {
 
 fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [String; 4] {
     let Some(Check {
-        goal,
+        threshold,
         value: Ok(row),
         ..
     }) = result
@@ -197,8 +199,8 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
         return [label, published, "no data".to_owned(), String::new()];
     };
 
-    let measure = goal.selection.figure.main_measure();
-    let published = Estimate::without_interval(goal.limit, 1, 1);
+    let measure = threshold.selection.figure.main_measure();
+    let published = Estimate::without_interval(threshold.limit, 1, 1);
     let measured = row.estimate;
     [
         label,
@@ -211,15 +213,15 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
 /// The relative difference, marked if it is large.
 fn deviation(measured: f64, published: f64) -> String {
     if published == 0.0 {
-        let text = if measured == 0.0 { "0 %" } else { "! not 0" };
+        let text = if measured == 0.0 { "0%" } else { "! not 0" };
         return text.to_owned();
     }
 
     let deviation = measured / published - 1.0;
     let percent = (100.0 * deviation).round() as i64;
     if deviation.abs() > MAX_DEVIATION {
-        format!("! {percent:+} %")
+        format!("! {percent:+}%")
     } else {
-        format!("{percent:+} %")
+        format!("{percent:+}%")
     }
 }

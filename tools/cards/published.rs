@@ -33,7 +33,7 @@ pub(crate) struct CardWorkload {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigure {
-    /// The metric, written as in a goal.
+    /// The metric, written as in a threshold.
     pub(crate) metric: String,
     /// The published value, with its unit.
     pub(crate) value: String,
@@ -44,7 +44,7 @@ pub(crate) struct PublishedFigure {
     /// Why edgelag differs from it, or what kind of limit it is; may be empty.
     #[serde(default)]
     pub(crate) reason: String,
-    /// The region of the clients, as in `edgelag list places`; all regions if empty.
+    /// The region of the clients, as in `edgelag list locations`; all regions if empty.
     #[serde(default)]
     pub(crate) region: String,
     /// Whether the preset was fitted to it, or sets this very value.

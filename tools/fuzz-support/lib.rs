@@ -2,13 +2,13 @@
 //! `tools/fuzz/README.md`.
 
 mod corpus;
-mod goals;
 mod input;
 mod mutate;
 mod oracles;
 mod process;
 mod random;
 mod tables;
+mod thresholds;
 mod tree;
 mod values;
 

@@ -9,7 +9,7 @@ use edgelag_base::Rng;
 use crate::input::Input;
 use crate::random::{damage_text, one_of};
 use crate::tree::{self, Path};
-use crate::{goals, tables, values};
+use crate::{tables, thresholds, values};
 
 /// An input of the corpus that is valid TOML.
 struct Parsed<'c> {
@@ -90,7 +90,7 @@ impl<'c> Mutator<'c> {
             4..=6 => self.copy_from_another(scenario, path, rng),
             7 => tree::remove(scenario, &path),
             8 => tree::repeat(scenario, &path, *one_of(&[1, 1, 1, 2, 30, 1_200], rng)),
-            _ => add_goal(scenario, rng),
+            _ => add_threshold(scenario, rng),
         }
     }
 
@@ -132,13 +132,13 @@ fn shorten(tree: &mut Table, rng: &mut Rng) {
     }
 }
 
-/// Puts a random goal before those of the scenario.
-fn add_goal(scenario: &mut Table, rng: &mut Rng) {
-    let mut goals = vec![Value::String(goals::goal(rng))];
+/// Puts a random threshold before those of the scenario.
+fn add_threshold(scenario: &mut Table, rng: &mut Rng) {
+    let mut thresholds = vec![Value::String(thresholds::threshold(rng))];
     if let Some(Value::Array(own)) = scenario.get("require") {
-        goals.extend_from_slice(own);
+        thresholds.extend_from_slice(own);
     }
-    scenario.insert("require".to_owned(), Value::Array(goals));
+    scenario.insert("require".to_owned(), Value::Array(thresholds));
 }
 
 /// A random path. All values are equally likely, whatever their depth.

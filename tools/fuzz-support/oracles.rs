@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use edgelag_base::SourceFile;
-use edgelag_experiment::{Summary, run, summarise};
+use edgelag_experiment::{Summary, run, summarize};
 use edgelag_model::case::MetricName;
 use edgelag_scenario::{Scenario, Setting, load};
 use edgelag_sim::Execution;
@@ -71,7 +71,7 @@ fn is_small(scenario: &Scenario) -> bool {
     let has_few_keys = cases
         .iter()
         .flat_map(|case| &case.namespaces)
-        .all(|namespace| namespace.catalogue.count() <= MOST_KEYS);
+        .all(|namespace| namespace.catalog.count() <= MOST_KEYS);
 
     operations <= MOST_OPERATIONS && has_few_keys
 }
@@ -91,7 +91,7 @@ pub fn check_run(scenario: &Scenario, budget: Duration) {
     match run(&scenario.cases, 1, Execution::Direct, &|_| {
         elapsed() < budget
     }) {
-        Ok(outcomes) => check_estimates(&summarise(&outcomes)),
+        Ok(outcomes) => check_estimates(&summarize(&outcomes)),
         Err(error) => {
             // Its message must not panic either.
             error.to_string();

@@ -18,6 +18,6 @@ quoted() {
 }
 
 sweep=$(sbatch --parsable --array="1-$tasks" "$here/sweep.sbatch" "$scenario" "$results-shards")
-# Exit codes 1 and 3 report failed and inconclusive goals, not errors.
+# Exit codes 1 and 3 report failed and inconclusive thresholds, not errors.
 sbatch --parsable --dependency="afterok:$sweep" --job-name=edgelag-merge \
     --wrap "edgelag report $(quoted "$results-shards") --out $(quoted "$results") || test \$? = 1 -o \$? = 3"

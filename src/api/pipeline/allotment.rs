@@ -162,7 +162,7 @@ fn first_trials(case: usize, count: u32) -> Vec<TrialId> {
     (0..count).map(|trial| TrialId { case, trial }).collect()
 }
 
-/// Runs the trials, and returns whether the store has all of them afterwards. The first trial of
+/// Runs the trials, and returns whether the store has all of them afterward. The first trial of
 /// every case runs first, so that an interrupted run says something about each case.
 fn run_round<S: TrialStore>(store: &mut S, mut trials: Vec<TrialId>) -> Result<bool, S::Error> {
     trials.sort_by_key(|id| id.trial);

@@ -13,7 +13,7 @@ pub trait TrialStore: Sync {
     /// Why trials cannot be run or read.
     type Error: Send;
 
-    /// Runs those of the trials that it does not have. Some may still be missing afterwards, for
+    /// Runs those of the trials that it does not have. Some may still be missing afterward, for
     /// example after an interruption; the run then ends.
     ///
     /// # Errors

@@ -154,7 +154,7 @@ impl Band {
     }
 }
 
-/// Divides descending draws into bands. Those in the tails are narrower, down to two neighbouring
+/// Divides descending draws into bands. Those in the tails are narrower, down to two neighboring
 /// draws, because the density changes quickly there.
 fn bands_of(draws: &[f64]) -> Vec<Band> {
     let last = draws.len() - 1;

@@ -33,7 +33,7 @@ impl PercentileKey {
             return None;
         }
         let percent: f64 = match digits.strip_prefix("99") {
-            // Many dashboards write `p999` for 99.9 %.
+            // Many dashboards write `p999` for 99.9%.
             Some(decimals) if !decimals.contains('.') => format!("99.{decimals}0").parse().ok()?,
             _ => digits.parse().ok()?,
         };
@@ -116,7 +116,7 @@ impl Percentiles {
         let (low_score, low_value) = self.curve[below];
         let (high_score, high_value) = self.curve[below + 1];
 
-        // A new point in the middle of the gap can have any value between those of its neighbours.
+        // A new point in the middle of the gap can have any value between those of its neighbors.
         let middle = below + 1;
         let middle_score = f64::midpoint(low_score, high_score);
         self.curve.insert(middle, (middle_score, low_value));

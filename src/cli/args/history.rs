@@ -46,7 +46,7 @@ pub struct TrialArgs {
     /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
     #[arg(long, value_name = "LABEL")]
     pub case: Option<String>,
-    /// Number of the trial; the first one is 0
+    /// Trial number, starting at 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub trial: u32,
 }

@@ -4,7 +4,7 @@ use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
 pub enum ListCommand {
-    /// The built-in scenarios that model real systems
+    /// The built-in models of real systems
     Presets {
         /// Print this one, with the sources of its numbers
         name: Option<String>,
@@ -15,10 +15,10 @@ pub enum ListCommand {
         name: Option<String>,
     },
     /// The built-in locations with city, country, region and population
-    Places {
+    Locations {
         /// Only locations with this text in any column, e.g. `tokyo`, `DE` or `europe`
         filter: Option<String>,
     },
-    /// The figures for goals, and all other metrics
+    /// The metrics that thresholds and result files use
     Metrics,
 }

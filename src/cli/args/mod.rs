@@ -31,41 +31,39 @@ pub use why::WhyArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Write a commented scenario to start from
+    /// Create a starter scenario
     New(NewArgs),
     /// Validate a scenario and show what it would run
     Check(CheckArgs),
-    /// Simulate a scenario, compare systems or settings, check goals
+    /// Run a scenario, compare systems, and check thresholds
     ///
-    /// The scenario and the options say how many cases there are: one, or one for each system,
-    /// variant and value. The n-th trials of all cases use the same random numbers. Finished trials
-    /// are saved in the results folder, so the same command resumes an interrupted run.
+    /// Runs every combination of system, variant, and parameter value with the same random numbers.
+    /// Rerun an interrupted command to resume it.
     #[command(after_help = run::RUN_HELP)]
     Run(Box<RunArgs>),
     /// Run trials for `--executor`
     #[command(hide = true)]
     Worker(ExecutionArgs),
-    /// Explain stale reads: their cause, and what prevents them
+    /// Explain a stale read and compare fixes
     ///
-    /// Explains the most overdue stale read of one trial: the missed write, and the version
+    /// Explains the stalest read in one trial: the missed write, and the version
     /// that each cache and replica held. --location, --key, --namespace and --at select others.
     /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
     ///
-    /// If flows break, explains a typical broken flow instead, unless an option selects reads.
+    /// If flows fail, explains a typical failed flow instead, unless an option selects reads.
     ///
     /// Then compares possible fixes, and solves their TTLs and waits for the threshold that fails.
     Why(WhyArgs),
-    /// Combine shards or saved trials into results; recreate the page
+    /// Merge shards or saved trials, or rebuild the HTML report
     ///
-    /// Folders with saved trials, of `run --shard` or of an interrupted run, give the files and the
-    /// answer of `run`. For a folder with finished results, report.html is made again from
-    /// run.json.
+    /// Produces the same output as `run` from the trials of a sharded or interrupted run. For a
+    /// finished run, rebuilds report.html from run.json.
     #[command(after_help = run::REPORT_HELP)]
     Report(ReportArgs),
     /// Export the operations of one trial
     #[command(subcommand)]
     History(HistoryCommand),
-    /// Show the built-in presets, prices, places or metrics
+    /// List the built-in presets, prices, locations, or metrics
     #[command(subcommand)]
     List(ListCommand),
 }

@@ -22,8 +22,8 @@ pub(crate) struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = OUTPUT)]
     pub(crate) out: Option<PathBuf>,
-    /// Write into a folder that contains other or edited files; replace those with the names of
-    /// results, unless they are inputs
+    /// Write to a folder that has unrelated or edited files, overwriting any with the same names as
+    /// result files. Inputs are never overwritten
     #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) force: bool,
     /// Also write the charts as PNG
@@ -35,13 +35,13 @@ pub(crate) struct OutputArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = ResultFormat::Human, help_heading = OUTPUT)]
     pub(crate) format: ResultFormat,
-    /// Print no progress
+    /// Don't show progress
     #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) no_progress: bool,
-    /// Print no results and no progress
+    /// Don't print results or progress
     #[arg(short, long, help_heading = OUTPUT)]
     pub(crate) quiet: bool,
-    /// Print every case and every figure
+    /// Print every case and metric
     #[arg(short, long, conflicts_with = "quiet", help_heading = OUTPUT)]
     pub(crate) verbose: bool,
 }
@@ -78,10 +78,11 @@ impl OutputArgs {
 pub(crate) enum ResultFormat {
     /// The verdict and a table
     Human,
-    /// All estimates, differences and goals; `edgelag generate schema results` describes the format
+    /// All estimates, differences and thresholds; `edgelag generate schema results` describes the
+    /// format
     Json,
-    /// Goals as tests, in JUnit XML
+    /// Thresholds as tests, in JUnit XML
     Junit,
-    /// The verdict, a table and the goals, for the summary of a CI job
+    /// The verdict, a table and the thresholds, for the summary of a CI job
     Markdown,
 }

@@ -18,7 +18,7 @@ Exit codes:
   0    success: a case passes (of several files without an objective, each one)
   1    no case passes, or none is allowed by its system
   2    an error in the arguments or the scenario
-  3    inconclusive: the interval of a goal contains its limit
+  3    inconclusive: the interval of a threshold contains its limit
   4    an I/O error
   101  a bug in edgelag
   130  interrupted (143: terminated, 129: hangup); rerun the command to resume";
@@ -60,14 +60,14 @@ pub struct RunArgs {
 pub struct CheckArgs {
     #[command(flatten)]
     pub(crate) cases: CasesArgs,
-    /// Print all values of the merged scenario, each with the file and line that it comes from
+    /// Print every resolved setting with its source file and line
     #[arg(long)]
     pub(crate) resolved: bool,
 }
 
 #[derive(Debug, ClapArgs)]
 pub struct ReportArgs {
-    /// A results folder; or folders with shards, or folders that contain such folders
+    /// A results folder, shard folders, or their parent folders
     #[arg(required = true, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) folders: Vec<PathBuf>,
     #[command(flatten)]

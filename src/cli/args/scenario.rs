@@ -25,21 +25,21 @@ pub struct ScenarioArgs {
 /// Changes to a scenario.
 #[derive(Clone, Debug, ClapArgs)]
 pub struct OverrideArgs {
-    /// Change a value: ttl=30s; repeatable
+    /// Override a setting: ttl=30s; repeatable
     ///
-    /// The end of a key is enough if only one key has it. Cache tiers and namespaces with the same
-    /// value change together. Tables are merged as in a file that extends the scenario: `{}` empties
-    /// a table, and `off` removes a key.
+    /// You can shorten a key to any unique suffix. Cache tiers and namespaces with the same
+    /// value change together. Tables are merged as in a file that extends the scenario: `{}`
+    /// empties a table, and `off` removes a key.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
     /// Run exactly this many trials of each case [default: as many as needed]
     #[arg(long, value_name = "N", help_heading = CHANGES)]
     pub trials: Option<u32>,
-    /// Allow N times the work to decide the goals [default: 1, about 20 CPU seconds per case]
+    /// Allow N times the work to decide the thresholds [default: 1, about 20 CPU seconds per case]
     #[arg(long, value_name = "N", conflicts_with = "trials", help_heading = CHANGES)]
     pub(crate) effort: Option<String>,
 
-    /// Seed of the random numbers
+    /// Random seed
     #[arg(
         long,
         value_name = "N",
@@ -47,7 +47,7 @@ pub struct OverrideArgs {
         help_heading = CHANGES
     )]
     pub(crate) seed: Option<u64>,
-    /// Skip and count invalid rows of traces, instead of reporting an error
+    /// Skip and count invalid trace rows instead of failing
     #[arg(long, help_heading = CHANGES, hide_short_help = true)]
     pub(crate) skip_bad_rows: bool,
     /// Further thresholds. Only the commands that check them have an option for this.
@@ -72,17 +72,17 @@ impl OverrideArgs {
 /// The cases of a run and the question about them, for `run` and `check`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CasesArgs {
-    /// A scenario file, `preset:NAME`, or `-` for standard input; several are compared
+    /// A scenario file, `preset:NAME`, or `-` for standard input; pass several to compare them
     #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
     pub(crate) scenarios: Vec<PathBuf>,
     /// Run on these systems; short for --vary system=A,B
     #[arg(long, value_name = "SYSTEM,...", value_delimiter = ',')]
     on: Vec<String>,
-    /// Put the replicas of every system in these places
+    /// Put every system's replicas in these locations
     ///
-    /// The primary or leader goes to the first one. Zones keep their distances, and a quorum stays
-    /// one, a majority or all. A note names each system that does not fit these places.
-    #[arg(long, value_name = "PLACE,...", value_delimiter = ',')]
+    /// The primary or leader goes to the first one. Zones and consistency levels are preserved. The
+    /// summary lists any system that can't be moved.
+    #[arg(long, value_name = "LOCATION,...", value_delimiter = ',')]
     regions: Vec<String>,
     /// Try these values: ttl=5s,30s,60s; repeatable
     ///
@@ -90,15 +90,15 @@ pub(crate) struct CasesArgs {
     /// `replicas=["FRA"],["FRA","IAD"]`. Ranges: `r=1..5`, `ttl={from="1s",to="9s",steps=5}`.
     #[arg(long, value_name = "KEY=A,B,...")]
     vary: Vec<String>,
-    /// A limit: 'staleness.max < 5s', 'error_rate < 1%'; repeatable
+    /// Add a threshold: 'staleness.max < 5s', 'error_rate < 1%'; repeatable
     ///
-    /// They add to the goals of the scenario. `edgelag list metrics` shows the names.
-    #[arg(long, value_name = "GOAL")]
+    /// The scenario's own thresholds still apply. See `edgelag list metrics` for the names.
+    #[arg(long, value_name = "THRESHOLD")]
     require: Vec<String>,
     /// Solve for a setting (servers, keep), or choose by a metric (cost, read.p99)
     ///
-    /// A setting is searched for its lowest value that passes --require. A metric chooses among the
-    /// cases that pass.
+    /// For a setting, finds the lowest value that passes all thresholds. For a metric, picks the
+    /// best passing case.
     #[arg(
         long,
         alias = "minimise",
@@ -106,7 +106,7 @@ pub(crate) struct CasesArgs {
         conflicts_with = "maximize"
     )]
     minimize: Option<String>,
-    /// The same for the highest value: ttl, traffic, hit_ratio
+    /// Like --minimize, but for the highest value: ttl, traffic, hit_ratio
     #[arg(long, alias = "maximise", value_name = "NAME")]
     maximize: Option<String>,
     /// Metrics for the summary to lead with: hit_ratio,read.p99
@@ -117,7 +117,7 @@ pub(crate) struct CasesArgs {
     duration: Option<String>,
     #[command(flatten)]
     overrides: OverrideArgs,
-    /// Compare scenarios although their clients, keys, locations, networks or faults differ
+    /// Compare scenarios even if their clients, keys, locations, networks or faults differ
     #[arg(long, conflicts_with = "on", help_heading = CHANGES, hide_short_help = true)]
     pub(crate) allow_different_workloads: bool,
 }

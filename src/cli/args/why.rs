@@ -18,18 +18,18 @@ pub struct WhyArgs {
     pub(crate) source: PathBuf,
     #[command(flatten)]
     overrides: OverrideArgs,
-    /// A limit that the fixes should meet: 'staleness.max < 5s'; repeatable
-    #[arg(long, value_name = "GOAL")]
+    /// A threshold that the fixes should pass: 'staleness.max < 5s'; repeatable
+    #[arg(long, value_name = "THRESHOLD")]
     require: Vec<String>,
-    /// Case of a sweep or variant of a comparison [default: the first with broken flows, or
-    /// else with stale reads]
+    /// Case of a sweep or variant of a comparison [default: the first with failed flows, or else
+    /// with stale reads]
     #[arg(long, value_name = "LABEL")]
     pub(crate) case: Option<String>,
-    /// Number of the trial; the first one is 0
+    /// Trial number, starting at 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) trial: u32,
-    /// Explain broken flows of this client; the options below then select among them [default:
-    /// the client whose flows break most, unless an option selects reads]
+    /// Explain this client's failed flows; the options below then select among them [default:
+    /// the client whose flows fail most often, unless an option selects reads]
     #[arg(long, value_name = "NAME")]
     pub(crate) client: Option<String>,
     /// Only reads of this namespace
@@ -48,7 +48,7 @@ pub struct WhyArgs {
     /// Select one typical stale read for each cause
     #[arg(long, conflicts_with = "at")]
     pub(crate) each_cause: bool,
-    /// Number of reads to explain: the most overdue one, a typical one, and one for each other
+    /// Number of reads to explain: the stalest one, a typical one, and one for each other
     /// cause [default: 1, or all with --each-cause]
     #[arg(
         long,
@@ -63,17 +63,17 @@ pub struct WhyArgs {
     /// Output folder for why.csv and the charts [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) out: Option<PathBuf>,
-    /// Write into a folder that contains other or edited files; replace those with the names of
-    /// results, unless they are inputs
+    /// Write to a folder that has unrelated or edited files, overwriting any with the same names as
+    /// result files. Inputs are never overwritten
     #[arg(long)]
     pub(crate) force: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Human)]
     pub(crate) format: Format,
-    /// Print no progress
+    /// Don't show progress
     #[arg(long)]
     pub(crate) no_progress: bool,
-    /// Print no explanation and no progress
+    /// Don't print explanations or progress
     #[arg(short, long)]
     pub(crate) quiet: bool,
 }

@@ -65,11 +65,11 @@ pub(crate) fn check_replaceable(
     origin: Origin,
     foreign_files: ForeignFiles,
 ) -> Result<(), CliError> {
-    const FORCE: &str = "write to another place, move the file, or replace it with --force";
+    const FORCE: &str = "write to another path, move the file, or replace it with --force";
 
     let (problem, help) = match refusal(path, origin, foreign_files) {
         None => return Ok(()),
-        Some(Refusal::Input) => ("is an input of this command", "write to another place"),
+        Some(Refusal::Input) => ("is an input of this command", "write to another path"),
         Some(Refusal::Edited) => ("has changed since edgelag wrote it", FORCE),
         Some(Refusal::Unknown) => ("already exists", FORCE),
     };

@@ -1,4 +1,4 @@
-//! Replaces several files of a folder atomically: afterwards either all new files or all old files
+//! Replaces several files of a folder atomically: afterward either all new files or all old files
 //! are in place.
 
 use std::io::{Result, Write};

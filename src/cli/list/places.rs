@@ -1,4 +1,4 @@
-//! `edgelag list places`: a table of the built-in locations.
+//! `edgelag list locations`: a table of the built-in locations.
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};

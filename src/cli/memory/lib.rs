@@ -1,5 +1,5 @@
 //! Counts the memory in use. This is a package of its own, because an allocator is compiled where
-//! it is declared, and must be optimised.
+//! it is declared, and must be optimized.
 
 use std::alloc::System;
 

@@ -15,7 +15,7 @@ use crate::output::{display_path, print_document, print_json, print_message};
 pub(crate) struct Printout {
     format: ResultFormat,
     text: String,
-    /// Whether the goals can be met; `None` without goals.
+    /// Whether the thresholds can be met; `None` without thresholds.
     outcome: Option<Status>,
     is_partial: bool,
 }
@@ -57,7 +57,7 @@ impl Printout {
     pub(crate) fn print(&self) -> Result<ExitCode, CliError> {
         if self.format == ResultFormat::Junit && self.outcome.is_none() && !self.is_partial {
             print_message(
-                "note: the scenario has no goals, so the report has no tests that can fail",
+                "note: the scenario has no thresholds, so the report has no tests that can fail",
             );
         }
         match self.format {

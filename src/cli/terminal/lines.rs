@@ -113,7 +113,7 @@ fn mark_length(text: &str) -> Option<usize> {
     is_number.then_some(first_word.len() + 1)
 }
 
-/// The text without codes for colours.
+/// The text without codes for colors.
 fn without_codes(text: &str) -> String {
     anstream::adapter::strip_str(text).to_string()
 }
@@ -172,7 +172,7 @@ mod tests {
         );
     }
 
-    /// A wide character has two columns, and a code for a colour none.
+    /// A wide character has two columns, and a code for a color none.
     #[test]
     fn widths_are_those_on_the_screen() {
         assert_eq!(wrap("東京東京 東京", 13), "東京東京 東京");

@@ -44,7 +44,7 @@ fn width_of(stream: &Term) -> Option<usize> {
     Some(columns.max(MIN_WIDTH))
 }
 
-/// Writes escaped text, which may be coloured, to standard error. There is no other place to report
+/// Writes escaped text, which may be colored, to standard error. There is no other place to report
 /// a failure.
 pub fn write_message(text: &str) {
     let text = match message_width() {

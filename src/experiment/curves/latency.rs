@@ -57,7 +57,7 @@ fn by_operation(
     curves
 }
 
-/// Ascending shares that are evenly spaced in nines (90 %, 99 %, …), and those of the summary's
+/// Ascending shares that are evenly spaced in nines (90%, 99%, …), and those of the summary's
 /// percentiles. They end where ten of `count` values remain, but not before the median.
 fn shares_of_points(count: f64, points_per_nine: f64) -> Vec<f64> {
     const TAIL_VALUES: f64 = 10.0;

@@ -12,7 +12,7 @@ use super::grid::grid;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 
 /// The distribution of `staleness` at each location of a case. If it is partly hidden, the curves
-/// count only what is known, and stay below 100 %.
+/// count only what is known, and stay below 100%.
 pub(super) struct Propagation {
     trials: usize,
     /// `None` for locations without counts.

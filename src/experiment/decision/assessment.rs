@@ -1,4 +1,4 @@
-//! How one case does against all its goals, its objective and the limits of its system.
+//! How one case does against all its thresholds, its objective and the limits of its system.
 
 use std::cmp::Ordering;
 
@@ -19,7 +19,7 @@ pub struct Assessment {
     pub case: String,
     /// The number of trials behind the figures.
     pub trials: u32,
-    /// One check for each goal, in the order of [`Case::goals`].
+    /// One check for each threshold, in the order of [`Case::thresholds`].
     pub checks: Vec<Check>,
     /// The value of the objective, if the case has one. Of several namespaces or cities, it is the
     /// worst in the sense of the objective.
@@ -33,21 +33,24 @@ pub struct Assessment {
 }
 
 impl Assessment {
-    /// Checks the goals of a case with these trials.
+    /// Checks the thresholds of a case with these trials.
     pub(crate) fn new(outcome: &CaseTrials) -> Assessment {
         let case = outcome.case;
-        if case.goals.is_empty() && case.objective.is_none() {
+        if case.thresholds.is_empty() && case.objective.is_none() {
             return Assessment::without_checks(outcome);
         }
 
-        let summary = CaseSummary::for_goals(outcome);
+        let summary = CaseSummary::for_thresholds(outcome);
         Assessment::from_figures(outcome, &Figures::new(case, &summary))
     }
 
     /// As [`Assessment::new`], given the figures of the trials.
     pub(super) fn from_figures(outcome: &CaseTrials, figures: &Figures) -> Assessment {
         let case = outcome.case;
-        let checks = case.goals.iter().map(|goal| Check::new(goal, figures));
+        let checks = case
+            .thresholds
+            .iter()
+            .map(|threshold| Check::new(threshold, figures));
         let objective = case.objective.as_ref();
         Assessment {
             checks: checks.collect(),
@@ -69,8 +72,8 @@ impl Assessment {
         }
     }
 
-    /// The worst status of all checks. A case that is ruled out misses, whatever its figures are; a case
-    /// without goals meets them.
+    /// The worst status of all checks. A case that is ruled out misses, whatever its figures are; a
+    /// case without thresholds meets them.
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
             return Status::Fail;
@@ -78,8 +81,8 @@ impl Assessment {
         self.tightest().map_or(Status::Pass, |check| check.status)
     }
 
-    /// The status of one of its checks, as files and tests report it: a case that is ruled out misses each
-    /// of its goals.
+    /// The status of one of its checks, as files and tests report it: a case that is ruled out
+    /// misses each of its thresholds.
     pub fn status_of(&self, check: &Check) -> Status {
         if self.is_ruled_out() {
             Status::Fail
@@ -88,8 +91,8 @@ impl Assessment {
         }
     }
 
-    /// Why one of its checks is undecided, or misses whatever its value is, as `goals.csv` names
-    /// it.
+    /// Why one of its checks is undecided, or misses whatever its value is, as `thresholds.csv`
+    /// names it.
     pub fn reason_of(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {
             return Some("not_allowed");
@@ -111,7 +114,7 @@ impl Assessment {
     }
 
     /// Of the checks with the worst status, the check that uses most of its limit; `None` without
-    /// goals.
+    /// thresholds.
     pub fn tightest(&self) -> Option<&Check> {
         self.checks.iter().max_by(|a, b| a.by_gravity(b))
     }

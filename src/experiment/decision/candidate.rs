@@ -68,7 +68,7 @@ impl<'a> Candidate<'a> {
                 .iter()
                 .filter_map(|it| it.assessment.checks.get(position));
             if let Ok(value) = &mut check.value
-                && !check.goal.operator.sets_minimum()
+                && !check.threshold.operator.sets_minimum()
                 && all.any(|it| it.value == Err(Missing::Untested(Lack::Queue)))
             {
                 *value = value.clone().bounded_by(f64::INFINITY);

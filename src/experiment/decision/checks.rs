@@ -1,20 +1,20 @@
 //! Checks a threshold against the values of one case.
 //!
-//! The evidence is symmetric: a threshold passes if the whole interval is within its limit, and fails
-//! if the whole interval is beyond it. The interval of a maximum reaches from the largest value
-//! observed to a derived bound. Zero is exact only if the configuration guarantees it.
+//! The evidence is symmetric: a threshold passes if the whole interval is within its limit, and
+//! fails if the whole interval is beyond it. The interval of a maximum reaches from the largest
+//! value observed to a derived bound. Zero is exact only if the configuration guarantees it.
 
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_model::case::{Goal, Operator};
+use edgelag_model::case::{Operator, Threshold};
 
 use super::figures::{FigurePart, FigureValue, Figures, Missing};
 use super::untested::lack;
 
 edgelag_base::named! {
-    /// Whether a case meets a goal. The greatest of several is the worst.
+    /// Whether a case meets a threshold. The greatest of several is the worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
     #[serde(rename_all = "lowercase")]
     pub enum Status {
@@ -27,20 +27,20 @@ edgelag_base::named! {
     }
 }
 
-/// Why a goal is undecided.
+/// Why a threshold is undecided.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Doubt {
     /// The confidence interval contains the limit, or there is none.
     TooFewSamples,
-    /// The goal limits a maximum or demands zero. Nothing observed violates it, but the scenario does
-    /// not guarantee it.
+    /// The threshold limits a maximum or demands zero. Nothing observed violates it, but the
+    /// scenario does not guarantee it.
     NotGuaranteed,
-    /// The case has no such figure, or none that could have missed the goal.
+    /// The case has no such figure, or none that could have missed the threshold.
     NoValue(Missing),
 }
 
 impl Doubt {
-    /// Its name in `goals.csv`.
+    /// Its name in `thresholds.csv`.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Doubt::TooFewSamples => "too_few_samples",
@@ -50,17 +50,17 @@ impl Doubt {
     }
 }
 
-/// How one case does against one goal.
+/// How one case does against one threshold.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the figure that it applies to. If the goal names no period, this has the one
-    /// with the worst status.
-    pub goal: Goal,
+    /// The limit, and the figure that it applies to. If the threshold names no period, this has the
+    /// one with the worst status.
+    pub threshold: Threshold,
     /// The figure. Of several namespaces or cities, it is that of the worst status.
     pub value: Result<FigureValue, Missing>,
-    /// Whether the value meets the goal.
+    /// Whether the value meets the threshold.
     pub status: Status,
-    /// The reason if the goal is undecided; otherwise `None`.
+    /// The reason if the threshold is undecided; otherwise `None`.
     pub doubt: Option<Doubt>,
     /// How much of the limit the value uses: 1 at the limit, more beyond it. Infinite without a
     /// value.
@@ -68,13 +68,14 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks a goal. Unless it names a period, it must hold before, during and after each incident.
-    pub(super) fn new(goal: &Goal, figures: &Figures) -> Check {
-        let mut worst = Check::in_period(goal, figures);
-        for period in figures.periods_to_check(&goal.selection) {
-            let mut goal = goal.clone();
-            goal.selection.period = period;
-            let check = Check::in_period(&goal, figures);
+    /// Checks a threshold. Unless it names a period, it must hold before, during and after each
+    /// incident.
+    pub(super) fn new(threshold: &Threshold, figures: &Figures) -> Check {
+        let mut worst = Check::in_period(threshold, figures);
+        for period in figures.periods_to_check(&threshold.selection) {
+            let mut threshold = threshold.clone();
+            threshold.selection.period = period;
+            let check = Check::in_period(&threshold, figures);
             // An incident can begin with the trial, or last until its end.
             let has_value = check.value.is_ok() || check.value == Err(Missing::NoAnswers);
             if has_value && check.status != Status::Pass && check.by_gravity(&worst).is_gt() {
@@ -84,19 +85,19 @@ impl Check {
         worst
     }
 
-    /// Checks the goal in each namespace, city and incident that it selects, and returns the worst
-    /// result.
-    fn in_period(goal: &Goal, figures: &Figures) -> Check {
-        let mut parts = figures.parts(&goal.selection);
-        if goal.selection.figure.is_maximum() && !goal.operator.sets_minimum() {
+    /// Checks the threshold in each namespace, city and incident that it selects, and returns the
+    /// worst result.
+    fn in_period(threshold: &Threshold, figures: &Figures) -> Check {
+        let mut parts = figures.parts(&threshold.selection);
+        if threshold.selection.figure.is_maximum() && !threshold.operator.sets_minimum() {
             parts = greatest_maximum(parts);
         }
         let mut checks: Vec<Check> = parts
             .into_iter()
-            .map(|it| Check::from_part(goal, it, figures))
+            .map(|it| Check::from_part(threshold, it, figures))
             .collect();
 
-        // A namespace that is only written leaves the goal to the others.
+        // A namespace that is only written leaves the threshold to the others.
         let applies = |check: &Check| !matches!(check.value, Err(why) if why.is_inapplicable());
         if checks.iter().any(applies) {
             checks.retain(applies);
@@ -105,21 +106,24 @@ impl Check {
         worst.expect("a selection has at least one part")
     }
 
-    fn from_part(goal: &Goal, part: FigurePart, figures: &Figures) -> Check {
-        let mut value = part.map(|value| figures.among_cities(value, &goal.selection.cities));
+    fn from_part(threshold: &Threshold, part: FigurePart, figures: &Figures) -> Check {
+        let mut value = part.map(|value| figures.among_cities(value, &threshold.selection.cities));
         if let Ok(known) = &value
-            && goal.allows(known.value())
-            && let Some(lack) = lack(goal, known, figures)
+            && threshold.allows(known.value())
+            && let Some(lack) = lack(threshold, known, figures)
         {
             value = Err(Missing::Untested(lack));
         }
 
         let (finding, used) = match &value {
-            Ok(value) => (judge(goal, value), share_of_limit(goal, value.value())),
+            Ok(value) => (
+                judge(threshold, value),
+                share_of_limit(threshold, value.value()),
+            ),
             Err(missing) => (Err(Doubt::NoValue(*missing)), f64::INFINITY),
         };
         Check {
-            goal: goal.clone(),
+            threshold: threshold.clone(),
             value,
             status: finding.unwrap_or(Status::Inconclusive),
             doubt: finding.err(),
@@ -149,26 +153,26 @@ fn greatest_maximum(parts: Vec<FigurePart>) -> Vec<FigurePart> {
     missing.into_iter().map(Err).chain(greatest).collect()
 }
 
-/// Whether the value meets or misses the goal, or why that is open.
-fn judge(goal: &Goal, value: &FigureValue) -> Result<Status, Doubt> {
-    let is_exact = goal.operator == Operator::Equal
-        || (goal.operator == Operator::LessOrEqual && goal.limit == 0.0);
+/// Whether the value meets or misses the threshold, or why that is open.
+fn judge(threshold: &Threshold, value: &FigureValue) -> Result<Status, Doubt> {
+    let is_exact = threshold.operator == Operator::Equal
+        || (threshold.operator == Operator::LessOrEqual && threshold.limit == 0.0);
     if is_exact {
         // One event is enough to refute it, but no number of trials can prove it.
-        return match (goal.allows(value.value()), value.is_guaranteed) {
+        return match (threshold.allows(value.value()), value.is_guaranteed) {
             (false, _) => Ok(Status::Fail),
             (true, true) => Ok(Status::Pass),
             (true, false) => Err(Doubt::NotGuaranteed),
         };
     }
 
-    let is_maximum = goal.selection.figure.is_maximum();
+    let is_maximum = threshold.selection.figure.is_maximum();
     let (low, high) = match value.estimate.interval {
         Some(interval) => interval,
         None if is_maximum => (value.value(), f64::INFINITY),
         None => return Err(Doubt::TooFewSamples),
     };
-    match (goal.allows(low), goal.allows(high)) {
+    match (threshold.allows(low), threshold.allows(high)) {
         (true, true) => Ok(Status::Pass),
         (false, false) => Ok(Status::Fail),
         _ if is_maximum => Err(Doubt::NotGuaranteed),
@@ -177,18 +181,18 @@ fn judge(goal: &Goal, value: &FigureValue) -> Result<Status, Doubt> {
 }
 
 /// See [`Check::used`].
-fn share_of_limit(goal: &Goal, value: f64) -> f64 {
-    // These goals leave no room to take a share of.
-    if goal.limit == 0.0 || goal.operator == Operator::Equal {
-        if goal.allows(value) {
+fn share_of_limit(threshold: &Threshold, value: f64) -> f64 {
+    // These thresholds leave no room to take a share of.
+    if threshold.limit == 0.0 || threshold.operator == Operator::Equal {
+        if threshold.allows(value) {
             return 0.0;
         }
-        return 1.0 + (value - goal.limit).abs();
+        return 1.0 + (value - threshold.limit).abs();
     }
 
-    if goal.operator.sets_minimum() {
-        goal.limit / value
+    if threshold.operator.sets_minimum() {
+        threshold.limit / value
     } else {
-        value / goal.limit
+        value / threshold.limit
     }
 }

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_model::case::{Goal, Objective, Selection};
+use edgelag_model::case::{Objective, Selection, Threshold};
 use edgelag_scenario::Scenario;
 
 use super::candidate::{Candidate, CaseResults};
@@ -54,7 +54,8 @@ impl<'a> Decision<'a> {
         decision.chosen = decision.choose();
         decision.outcome = decision.conclude();
 
-        // The placements that are no cases have had one trial at most, which rules out none of them.
+        // The placements that are no cases have had one trial at most, which rules out none of
+        // them.
         if scenario.placements.is_some() && decision.outcome == Some(Status::Fail) {
             decision.outcome = Some(Status::Inconclusive);
         }
@@ -62,14 +63,14 @@ impl<'a> Decision<'a> {
     }
 
     /// The thresholds of all cases, each once. Variants can have their own.
-    pub fn goals(&self) -> Vec<&'a Goal> {
-        let mut goals = Vec::new();
-        for goal in self.candidates.iter().flat_map(|it| &it.case().goals) {
-            if !goals.contains(&goal) {
-                goals.push(goal);
+    pub fn thresholds(&self) -> Vec<&'a Threshold> {
+        let mut thresholds = Vec::new();
+        for threshold in self.candidates.iter().flat_map(|it| &it.case().thresholds) {
+            if !thresholds.contains(&threshold) {
+                thresholds.push(threshold);
             }
         }
-        goals
+        thresholds
     }
 
     /// The metrics of `show` in all cases, each once.
@@ -158,7 +159,7 @@ impl<'a> Decision<'a> {
         }?;
 
         // What is overloaded or not allowed fails without any threshold.
-        let has_question = self.objective.is_some() || !self.goals().is_empty();
+        let has_question = self.objective.is_some() || !self.thresholds().is_empty();
         if status != Status::Pass || self.objective.is_none() {
             return (has_question || status == Status::Fail).then_some(status);
         }

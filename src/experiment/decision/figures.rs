@@ -69,7 +69,7 @@ pub enum Lack {
     Provocation,
     /// None of the operations that the figure describes was measured during a fault or a peak.
     Incident,
-    /// The goal must hold during incidents, but it has values only for the whole run.
+    /// The threshold must hold during incidents, but it has values only for the whole run.
     Phases,
     /// The metric depends on a queue that the sample can't reproduce.
     Queue,
@@ -273,7 +273,7 @@ impl<'a> Figures<'a> {
         let worst = FigureValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            // Only a goal makes a claim about the incidents that no operation met.
+            // Only a threshold makes a claim about the incidents that no operation met.
             (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => {
                 Ok(self.among_cities(worst, &selection.cities))
             }

@@ -4,9 +4,9 @@
 use edgelag_base::math::{log10, pow};
 use edgelag_model::case::{Figure, Unit};
 
-/// Shares and seconds below this are too small to show: 0.01 % and 0.1 ms.
+/// Shares and seconds below this are too small to show: 0.01% and 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
-/// Shares above this are rounded by their distance from 100 %.
+/// Shares above this are rounded by their distance from 100%.
 const NEARLY_ALL: f64 = 0.99;
 /// A value gets at most this many more digits to distinguish it from a limit.
 pub const MAX_EXTRA_DIGITS: u8 = 3;
@@ -16,7 +16,7 @@ pub const MAX_EXTRA_DIGITS: u8 = 3;
 pub struct Rounded {
     /// In percent for a share, in `time_unit` for a time, otherwise in the unit of the figure.
     pub number: f64,
-    /// Whether the value is so close to 0 or to 100 % that `number` is only a bound.
+    /// Whether the value is so close to 0 or to 100% that `number` is only a bound.
     pub bound: Option<Bound>,
     /// The unit of a time; `None` for other figures.
     pub time_unit: Option<TimeUnit>,

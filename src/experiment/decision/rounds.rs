@@ -4,7 +4,7 @@
 //! case. Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Figure, Goal, Selection, Tail, Unit};
+use edgelag_model::case::{Figure, Selection, Tail, Threshold, Unit};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
@@ -50,7 +50,7 @@ enum Need {
 impl Standing {
     /// Analyzes the trials of a case.
     pub fn new(outcome: &CaseTrials) -> Standing {
-        let summary = CaseSummary::for_goals(outcome);
+        let summary = CaseSummary::for_thresholds(outcome);
         let figures = Figures::new(outcome.case, &summary);
         let assessment = Assessment::from_figures(outcome, &figures);
 
@@ -194,7 +194,9 @@ fn need_of(check: &Check, figures: &Figures) -> Need {
         (Some(Doubt::NoValue(Missing::Untested(Lack::Incident | Lack::Changes))), _) => {
             Need::WholeBudget
         }
-        (Some(Doubt::NotGuaranteed), Ok(value)) if is_in_reach(&check.goal, value, figures) => {
+        (Some(Doubt::NotGuaranteed), Ok(value))
+            if is_in_reach(&check.threshold, value, figures) =>
+        {
             Need::WholeBudget
         }
         // A rare event or a percentile of rare operations may still turn up.
@@ -206,11 +208,11 @@ fn need_of(check: &Check, figures: &Figures) -> Need {
 }
 
 /// Whether the writes that the budget allows can plausibly exceed a limit on the longest staleness.
-fn is_in_reach(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
+fn is_in_reach(threshold: &Threshold, value: &FigureValue, figures: &Figures) -> bool {
     let Some(index) = namespace_index(value, figures) else {
         return false;
     };
-    if goal.selection.figure != Figure::MAX_STALENESS || value.is_unbounded() {
+    if threshold.selection.figure != Figure::MAX_STALENESS || value.is_unbounded() {
         return false;
     }
 
@@ -220,5 +222,5 @@ fn is_in_reach(goal: &Goal, value: &FigureValue, figures: &Figures) -> bool {
         draws: (case.write_rate(index) * seconds).min(Tail::REPORTED_DRAWS),
         queue_wait: Duration::ZERO,
     };
-    !goal.allows(case.staleness_bound(index, tail).as_secs_f64())
+    !threshold.allows(case.staleness_bound(index, tail).as_secs_f64())
 }

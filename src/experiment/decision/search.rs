@@ -83,7 +83,9 @@ impl Tested {
             .checks
             .iter()
             .filter(|it| it.status != Status::Pass);
-        let mut unmet: Vec<_> = checks.map(|check| Some(check.goal.text.clone())).collect();
+        let mut unmet: Vec<_> = checks
+            .map(|check| Some(check.threshold.text.clone()))
+            .collect();
         unmet.extend(assessment.overloaded.as_ref().map(|_| None));
 
         let used = match assessment.tightest() {

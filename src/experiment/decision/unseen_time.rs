@@ -7,14 +7,14 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::ThinTraffic;
 use edgelag_stats::Estimate;
 
-/// −ln 0.05, for a confidence of 95 %.
+/// −ln 0.05, for a confidence of 95%.
 const LOG_OF_RISK: f64 = 3.0;
 
-/// The seconds by which a measure of `longest_outage` may be too short, with 95 % confidence.
+/// The seconds by which a measure of `longest_outage` may be too short, with 95% confidence.
 ///
 /// With Poisson arrivals, the unseen parts at both ends of an outage are exponential. So in each of
 /// n trials, their sum exceeds x mean pauses with probability (1 + x)ⁿ exp(−nx). For c = −ln 0.05 /
-/// n and x = c + √(2c), that is below 5 %.
+/// n and x = c + √(2c), that is below 5%.
 pub(super) fn unseen_seconds(
     case: &Case,
     incidents: &[Incident],

@@ -2,16 +2,17 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Figure, Goal, Incident, MetricName, Namespace, Period, Phase, Stage, Timing, Unit,
+    Figure, Incident, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
 };
 use edgelag_model::workload::OpKind;
 
 use super::figures::{FigureValue, Figures, Lack};
 use crate::scope::Scope;
 
-/// What the run lacks to test a goal in the namespace of `value`; `None` if it tests the goal.
-pub(super) fn lack(goal: &Goal, value: &FigureValue, figures: &Figures) -> Option<Lack> {
-    let selection = &goal.selection;
+/// What the run lacks to test a threshold in the namespace of `value`; `None` if it tests the
+/// threshold.
+pub(super) fn lack(threshold: &Threshold, value: &FigureValue, figures: &Figures) -> Option<Lack> {
+    let selection = &threshold.selection;
     let figure = selection.figure;
     if value.is_guaranteed {
         return None;
@@ -70,7 +71,7 @@ fn is_measured(incident: &str, figures: &Figures) -> bool {
     figures.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
 }
 
-/// Whether a goal for this figure asks what faults and peaks do, if a case has any.
+/// Whether a threshold for this figure asks what faults and peaks do, if a case has any.
 fn is_about_incidents(figure: Figure) -> bool {
     figure.has_phases()
         || matches!(

@@ -49,9 +49,9 @@ impl CaseSummary {
         }
     }
 
-    /// Only the rows, for goals and objectives. They contain all failure metrics, so a failure that
-    /// never occurred has the value 0.
-    pub(crate) fn for_goals(outcome: &CaseTrials) -> CaseSummary {
+    /// Only the rows, for thresholds and objectives. They contain all failure metrics, so a failure
+    /// that never occurred has the value 0.
+    pub(crate) fn for_thresholds(outcome: &CaseTrials) -> CaseSummary {
         let rows = all_rows(outcome, &FailureMetrics::all_of(outcome.case));
         CaseSummary::from_rows(outcome, rows)
     }

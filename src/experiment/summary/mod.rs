@@ -41,7 +41,7 @@ pub struct Summary {
 }
 
 /// The estimates of all outcomes.
-pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
+pub fn summarize(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::new(outcomes);
 
     let mut summary = Summary::default();
@@ -53,7 +53,7 @@ pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
 
 /// Only the estimates over all locations, which is fast enough to repeat while a run is in
 /// progress. Outcomes without trials are skipped.
-pub fn summarise_overall(outcomes: &[CaseTrials]) -> Summary {
+pub fn summarize_overall(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::new(outcomes);
 
     let mut summary = Summary::default();

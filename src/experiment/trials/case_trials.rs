@@ -20,7 +20,7 @@ pub struct CaseTrials<'a> {
     pub trials: Vec<Observations>,
     /// The numbers of the trials, from 0.
     pub numbers: Vec<u32>,
-    /// How often the trials may have been analysed while more were added.
+    /// How often the trials may have been analyzed while more were added.
     pub analyses: InterimAnalyses,
 }
 

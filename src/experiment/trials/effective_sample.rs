@@ -1,5 +1,5 @@
-//! The number of independent observations behind a share. All shares in summaries, curves and goals
-//! get their intervals here. Operations that depend on a common event are not counted as
+//! The number of independent observations behind a share. All shares in summaries, curves and
+//! thresholds get their intervals here. Operations that depend on a common event are not counted as
 //! independent, because the bound for an event that never occurred would otherwise be too tight.
 //! For the same reason, an operation of a weighted sample does not count with its weight here.
 
@@ -345,7 +345,7 @@ fn idle_share(tallies: &[&StationTally]) -> Option<f64> {
 
 /// The measured time divided by the time whose writes one failover may lose by chance.
 ///
-/// If no trial of T loses a write, fewer than 3 / T bursts are lost per trial, with 95 %
+/// If no trial of T loses a write, fewer than 3 / T bursts are lost per trial, with 95%
 /// confidence. Faults at fixed times lose the same period in each trial, except for what is random:
 /// how far replicas lag, and what a lossy link delays. Faults at random times can also wipe
 /// everything.
@@ -411,7 +411,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
 /// The measured time divided by the duration of a random fault; `None` without random faults.
 ///
 /// Faults with rate r and mean duration d affect a share r d of the time. If none occurs in a time
-/// T, then r < 3 / T with 95 % confidence and the share is below 3 d / T: the bound for T / d
+/// T, then r < 3 / T with 95% confidence and the share is below 3 d / T: the bound for T / d
 /// independent observations. Operations that wait when the fault starts fail as well, so the
 /// timeout is added to d.
 fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {

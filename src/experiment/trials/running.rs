@@ -50,7 +50,7 @@ pub fn each_trial(
 
             match run_job(case, job.trial, plan.execution, threads, &on_progress) {
                 Ok(observations) => on_finished(job, observations),
-                Err(TrialError::Cancelled) => {}
+                Err(TrialError::Canceled) => {}
                 Err(TrialError::Overrun(overrun)) => match overrun.overloaded() {
                     // The backlog of an incident might drain, but must not abort other cases.
                     stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
@@ -119,7 +119,7 @@ fn run_job(
 ) -> Result<Observations, TrialError> {
     let _context = PanicContext { case, trial };
     if !on_progress(0.0) {
-        return Err(TrialError::Cancelled);
+        return Err(TrialError::Canceled);
     }
     run_trial(case, trial, execution, threads, on_progress)
 }

@@ -1,4 +1,4 @@
-//! Serialises finished trials, so that a run can be resumed.
+//! Serializes finished trials, so that a run can be resumed.
 
 use std::io::Read;
 use std::ops::Range;
@@ -43,7 +43,7 @@ impl CaseId {
     }
 }
 
-/// A serialised trial: its case and number, the uncompressed size in bytes, and the compressed
+/// A serialized trial: its case and number, the uncompressed size in bytes, and the compressed
 /// data.
 #[derive(Serialize, Deserialize)]
 struct SerializedTrial<'b> {
@@ -58,10 +58,10 @@ struct SerializedTrial<'b> {
 /// best.
 const COMPRESSION_LEVEL: Compression = Compression::fast();
 
-/// Serialises a trial.
+/// Serializes a trial.
 ///
 /// # Panics
-/// Only by a bug: postcard can serialise every field of the record.
+/// Only by a bug: postcard can serialize every field of the record.
 pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
     let bytes = observations.to_bytes();
     let mut packed = Vec::new();
@@ -133,7 +133,7 @@ pub struct DecodedTrial {
     pub observations: Observations,
 }
 
-/// Deserialises a trial with its case and number; `None` if the data is invalid.
+/// Deserializes a trial with its case and number; `None` if the data is invalid.
 pub fn decode(bytes: &[u8]) -> Option<DecodedTrial> {
     let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
 

@@ -123,7 +123,7 @@ impl ReadHistory {
 
         let numbers = VersionNumbers::new(case, read.namespace, history, &of_key);
         let mut missed = MissedWrite::find(&of_key, read, commit, &numbers, steps);
-        missed.find_acknowledgements(steps, required);
+        missed.find_acknowledgments(steps, required);
         missed.find_purges(steps, &value_path);
         let miss = Miss {
             numbers: &numbers,

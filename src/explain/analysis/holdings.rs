@@ -34,7 +34,7 @@ pub(crate) struct ReplicaReceipt {
 pub(crate) struct Setback {
     /// What it had.
     pub(crate) from: Version,
-    /// What it has afterwards, since when, and why.
+    /// What it has afterward, since when, and why.
     pub(crate) to: Holding,
 }
 

@@ -24,7 +24,7 @@ pub struct MissedWrite {
     /// The purges to the caches that answered the read: destination and time of arrival; `None` if
     /// dropped.
     pub(crate) purges: Vec<(LocationIx, Option<Time>)>,
-    /// The locations whose acknowledgements the coordinator had received at the commit, in order.
+    /// The locations whose acknowledgments the coordinator had received at the commit, in order.
     pub(crate) acknowledged: Vec<LocationIx>,
 }
 
@@ -33,7 +33,7 @@ pub struct MissedWrite {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequiredReplies {
     pub(super) answers: Option<u16>,
-    acknowledgements: Option<u16>,
+    acknowledgments: Option<u16>,
 }
 
 impl RequiredReplies {
@@ -43,7 +43,7 @@ impl RequiredReplies {
         {
             return RequiredReplies {
                 answers: Some(sizes.r),
-                acknowledgements: Some(sizes.w),
+                acknowledgments: Some(sizes.w),
             };
         }
 
@@ -51,7 +51,7 @@ impl RequiredReplies {
         match single_case.read(&path) {
             Some(ReplicationSpec::Stores(stores)) => RequiredReplies {
                 answers: None,
-                acknowledgements: match stores.ack {
+                acknowledgments: match stores.ack {
                     Ack::First => Some(1),
                     Ack::K(some) => Some(some),
                     Ack::All => None,
@@ -86,7 +86,7 @@ pub(super) fn keep_first<T>(
 
 impl MissedWrite {
     /// Finds the write that committed at the time `first_missed`.
-    /// `of_key` are the operations on the key of the read. Acknowledgements and purges stay empty.
+    /// `of_key` are the operations on the key of the read. Acknowledgments and purges stay empty.
     pub(super) fn find(
         of_key: &[&Record],
         read: &Record,
@@ -121,7 +121,7 @@ impl MissedWrite {
         }
     }
 
-    pub(super) fn find_acknowledgements(&mut self, steps: &[Step], required: RequiredReplies) {
+    pub(super) fn find_acknowledgments(&mut self, steps: &[Step], required: RequiredReplies) {
         let mut received = Vec::new();
         for step in steps {
             if let StepKind::Sent {
@@ -139,7 +139,7 @@ impl MissedWrite {
         }
 
         received.sort_by_key(|&(_, _, arrived)| arrived);
-        keep_first(&mut received, |&(by, ..)| by, required.acknowledgements);
+        keep_first(&mut received, |&(by, ..)| by, required.acknowledgments);
         self.acknowledged = received.into_iter().map(|(_, from, _)| from).collect();
     }
 

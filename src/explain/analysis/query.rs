@@ -141,7 +141,7 @@ fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<()
             continue;
         }
 
-        let keys = namespace.catalogue.count();
+        let keys = namespace.catalog.count();
         most_keys = most_keys.max(keys);
         if let Some(traced) = case.traced_keys(index) {
             are_numbered = false;

@@ -151,7 +151,7 @@ impl StaleKey {
         operations: f64,
     ) -> Option<Explanation> {
         let keys = scenario.cases[position].namespaces[self.namespace]
-            .catalogue
+            .catalog
             .count();
         for rank in (0..HOT_KEYS).take(keys) {
             let hot = StaleKey {
@@ -174,7 +174,7 @@ impl StaleKey {
             return Time::NEVER;
         }
 
-        let popularity = case.namespaces[self.namespace].catalogue.popularity();
+        let popularity = case.namespaces[self.namespace].catalog.popularity();
         let of_namespace = case
             .clients(self.namespace)
             .map(Population::operations_per_second);
@@ -259,7 +259,7 @@ fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 
         reads_of_all_keys += case.reads_at(location) * delay.as_secs_f64();
     }
 
-    let popularity = spec.catalogue.popularity();
+    let popularity = spec.catalog.popularity();
     popularity.share(write.key, write.committed) * reads_of_all_keys
 }
 

@@ -152,7 +152,7 @@ impl ValuePath {
                     |tier, at, sub| (tier, at, sub) == (first, served.at, value.sub);
                 let mut entry = find_entry(steps, value.snapshot, served.left, is_this_cache);
 
-                // The refresh may have stored the same value again while the answer travelled.
+                // The refresh may have stored the same value again while the answer traveled.
                 if value.source == AnswerSource::Revalidating
                     && let Some(begun) = find_start(steps, value.request)
                 {

@@ -135,7 +135,7 @@ impl FailingFlow<'_> {
     fn in_right_order(&self) -> Option<Change> {
         let mut fixes = BTreeMap::new();
         for pair in self.write_pairs().filter(|it| it.referring < it.needed) {
-            // A read between the writes would require something else afterwards.
+            // A read between the writes would require something else afterward.
             let WritePair {
                 writer,
                 needed,

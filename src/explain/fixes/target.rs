@@ -1,7 +1,7 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, Figure, Goal, MetricName, Period, Selection};
+use edgelag_model::case::{Case, Figure, MetricName, Period, Selection, Threshold};
 
 use crate::analysis::ReadHistory;
 
@@ -67,8 +67,8 @@ impl Target {
     }
 
     /// Whether a threshold is about the same problem.
-    pub fn is_subject_of(&self, goal: &Goal) -> bool {
-        let selection = &goal.selection;
+    pub fn is_subject_of(&self, threshold: &Threshold) -> bool {
+        let selection = &threshold.selection;
         let is_of_old_values = matches!(
             selection.figure.main_measure().metric,
             MetricName::StaleRate

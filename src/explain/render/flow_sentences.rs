@@ -297,12 +297,12 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
 }
 
 fn not_yet_written(context: &FlowContext, step: &StepFacts, write: DecisiveWrite) -> String {
-    let judgement = match context.cause() {
+    let judgment = match context.cause() {
         Break::TooNew => "The read came before the write",
         _ => "The read came too early",
     };
     format!(
-        "{judgement}: {} of {} committed {} after it began.",
+        "{judgment}: {} of {} committed {} after it began.",
         version_name(&step.numbers, write.record.version()),
         context.key(step.step),
         format_duration(write.committed.since(step.operation.begun))

@@ -4,7 +4,7 @@ use itertools::Itertools;
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::replication::Message;
-use edgelag_report::text::format::capitalised;
+use edgelag_report::text::format::capitalized;
 use edgelag_sim::{Payload, ReplicaChange, StepKind};
 
 use super::losses::{promotion_sentences, setback_sentences, wrong_clock};
@@ -183,7 +183,7 @@ fn answers_of_replicas(context: &ReadContext, last: &ReplicaAnswer) -> Vec<Strin
     let first_sentence = if answers.len() == 1 {
         format!(
             "{} was read from the replica in {} at {}, {}.",
-            capitalised(&returned),
+            capitalized(&returned),
             context.location_name(last.at),
             format_time(facts.snapshot.read_at),
             context.relative_to_commit(facts.snapshot.read_at)

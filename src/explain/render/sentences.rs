@@ -93,9 +93,9 @@ fn commit_sentence(context: &ReadContext) -> String {
     let event = match &acknowledged[..] {
         [] => "accepted it".to_owned(),
         [only] if only == coordinator => "had stored it".to_owned(),
-        [only] => format!("received the acknowledgement from {only}"),
+        [only] => format!("received the acknowledgment from {only}"),
         several => format!(
-            "received the acknowledgements from {}",
+            "received the acknowledgments from {}",
             join_with_and(several)
         ),
     };

@@ -11,7 +11,7 @@ use super::place::PlaceArg;
 pub(super) const CALIBRATE_EXAMPLES: &str = "\
 Examples:
   edgelag calibrate k6.csv -o measured.toml    for a scenario with extends = \"measured.toml\"
-  edgelag calibrate ping-*.txt access.log --place 10.1.2.3=FRA
+  edgelag calibrate ping-*.txt access.log --location 10.1.2.3=FRA
 
 Formats: Prometheus queries, OpenTelemetry traces and metrics, CloudWatch, exported dashboards,
 HdrHistogram, k6, hey, wrk2, YCSB, redis-benchmark, pgbench, access logs of nginx and Apache,
@@ -19,12 +19,12 @@ logs of CloudFront and Cloudflare, ping, fping, mtr, curl -w, matrices of round 
 
 #[derive(Debug, ClapArgs)]
 pub struct CalibrateArgs {
-    /// Files in any of the formats below, also packed by gzip
+    /// Files in any of the formats below, optionally gzipped
     #[arg(required = true, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) files: Vec<PathBuf>,
-    /// The location that a name or an address in the files stands for; repeatable
+    /// Map a hostname or address in the files to a location; repeatable
     #[arg(long, value_name = "NAME=LOCATION")]
-    pub(crate) place: Vec<PlaceArg>,
+    pub(crate) location: Vec<PlaceArg>,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,

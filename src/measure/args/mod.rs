@@ -17,24 +17,24 @@ pub(crate) use validate::ValidateArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Measure how stale the reads of a real store are
+    /// Measure staleness in a real store
     ///
-    /// Writes to a new key with one command of yours and reads it with another, at the rates that
-    /// you set. Prints the share of stale reads and the time until a write is visible.
+    /// Writes and reads a test key with the commands that you provide. Prints the stale-read rate
+    /// and the time until a write is visible.
     #[command(after_help = probe::PROBE_EXAMPLES)]
     Probe(ProbeArgs),
-    /// Turn your own measurements into a part of a scenario
+    /// Derive scenario settings from logs and benchmarks
     ///
-    /// Recognises each file by its content. Writes round trips, service times, arrival rates, and
-    /// the popularity and sizes of keys, as far as the files contain them. Comments say what is
+    /// Detects each file's format. Writes round-trip times, service times, arrival rates, and
+    /// the popularity and sizes of keys, where available. Comments say what is
     /// missing, and what would make the numbers misleading.
     #[command(after_help = calibrate::CALIBRATE_EXAMPLES)]
     Calibrate(CalibrateArgs),
-    /// Compare what a scenario predicts with what you measured
+    /// Compare a scenario's predictions with your measurements
     ///
-    /// Runs the scenario and puts its latencies, hit ratios and shares of stale reads beside yours,
-    /// with the intervals of both. If they differ, it names what explains the difference. The exit
-    /// code is 1 if the simulation does not fit, and 3 if more samples are needed.
+    /// Compares predicted and measured latency, hit ratio, and stale-read rate, and suggests a
+    /// cause if they differ. The exit code is 1 if the simulation does not fit, and 3 if more
+    /// samples are needed.
     #[command(after_help = validate::VALIDATE_EXAMPLES)]
     Validate(ValidateArgs),
 }

@@ -1,4 +1,4 @@
-//! The option `--place`: the location that a name in measurements stands for.
+//! The option `--location`: the location that a name in measurements stands for.
 
 use std::str::FromStr;
 
@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use crate::places::Places;
 
-/// One value of `--place`.
+/// One value of `--location`.
 #[derive(Clone, Debug)]
 pub(crate) struct PlaceArg {
     /// A name or an address, as the measurements have it.
@@ -14,7 +14,7 @@ pub(crate) struct PlaceArg {
     location: String,
 }
 
-/// A value of `--place` has no `=`.
+/// A value of `--location` has no `=`.
 #[derive(Clone, Copy, Debug, Error)]
 #[error("write NAME=LOCATION, such as 10.1.2.3=FRA")]
 pub(crate) struct MissingLocation;

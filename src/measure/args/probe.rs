@@ -14,8 +14,7 @@ pub(super) const PROBE_EXAMPLES: &str = "Examples:
   edgelag probe --put 'FRA=curl -sf -X PUT -d {value} https://fra.example/{key}' \\
     --get 'FRA=curl -sf https://fra.example/{key}' --get 'SIN=curl -sf https://sin.example/{key}'
 
-Commands run without a shell. A write counts from its answer, so start the probe near the place \
-        that accepts writes.";
+Commands run without a shell. A write counts from its response, so run the probe near the location that accepts writes.";
 
 #[derive(Debug, ClapArgs)]
 pub struct ProbeArgs {
@@ -42,10 +41,10 @@ pub struct ProbeArgs {
     /// Mean time between two writes
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = interval)]
     pub(crate) write_every: Duration,
-    /// Time between two reads at each location. Results cannot be more precise
+    /// Time between two reads at each location. This limits the resolution
     #[arg(long, value_name = "TIME", default_value = "50ms", value_parser = interval)]
     pub(crate) read_every: Duration,
-    /// Time after which a command is stopped, and after which the first write must be visible
+    /// Timeout for each command, and for the first write to become visible
     #[arg(long, value_name = "TIME", default_value = "1min", value_parser = interval)]
     pub(crate) limit: Duration,
     /// File for all reads and writes, in the format of `edgelag history export`

@@ -21,12 +21,12 @@ pub struct ValidateArgs {
     /// A results folder, a scenario file, `preset:NAME`, or `-` for standard input
     #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]
     pub(crate) scenario: PathBuf,
-    /// Files with what you measured, also packed by gzip
+    /// Measurement files, optionally gzipped
     #[arg(required = true, value_name = "MEASURED", value_hint = ValueHint::FilePath)]
     pub(crate) files: Vec<PathBuf>,
-    /// The location that a file, or a name or an address in it, stands for; repeatable
+    /// Map a file, hostname, or address to a location; repeatable
     #[arg(long, value_name = "NAME=LOCATION")]
-    pub(crate) place: Vec<PlaceArg>,
+    pub(crate) location: Vec<PlaceArg>,
     #[command(flatten)]
     pub(crate) edits: OverrideArgs,
     #[command(flatten)]

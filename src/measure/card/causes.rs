@@ -32,7 +32,7 @@ pub(super) fn differences(groups: &[Group]) -> Vec<String> {
         .collect();
     let names = differing.iter().map(|group| group.name()).join(", ");
     let verdict = if is_one_place(&differing) && !is_one_place(groups) {
-        format!("The simulation does not fit in one place only: {names}.")
+        format!("The simulation differs in only one location: {names}.")
     } else {
         format!("The simulation does not fit: {names}.")
     };
@@ -192,7 +192,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
     {
         let percent = &last.measured.stat["p".len()..];
         return format!(
-            "Something nearer answers a part of the {operation}s, {percent} % or more: a cache or \
+            "Something closer serves some of the {operation}s, {percent}% or more: a cache or \
              a replica that the scenario lacks."
         );
     }

@@ -133,7 +133,7 @@ fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
     ]
 }
 
-/// How far the prediction is from the measurement: `3 points`, `+12 %` or `× 40`.
+/// How far the prediction is from the measurement: `3 points`, `+12%` or `× 40`.
 fn difference(value: &Validated) -> String {
     /// Beyond this ratio, a factor is easier to read than a percentage.
     const MAX_RATIO_IN_PERCENT: f64 = 10.0;
@@ -154,5 +154,5 @@ fn difference(value: &Validated) -> String {
 
     // An integer has no negative zero.
     let percent = (100.0 * (ratio - 1.0)).round() as i64;
-    format!("{percent:+} %")
+    format!("{percent:+}%")
 }

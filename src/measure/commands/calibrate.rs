@@ -15,7 +15,7 @@ pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     let out = args.force.claim_if_given(args.out.as_deref())?;
 
     let files = read_measurements(&args.files, Purpose::Calibration)?;
-    let fragment = fragment(files, &places(&args.place)).map_err(CliError::user)?;
+    let fragment = fragment(files, &places(&args.location)).map_err(CliError::user)?;
     print_warnings(&fragment.warnings);
 
     let Some(out) = out else {

@@ -1,11 +1,11 @@
-//! The quantiles and the mean of a distribution with 95 % intervals, to compare with a simulation.
+//! The quantiles and the mean of a distribution with 95% intervals, to compare with a simulation.
 
 use edgelag_base::dist::{Percentiles, interpolate};
 use edgelag_stats::Estimate;
 
 use super::{Bucket, Distribution, Source, percentile_name};
 
-/// The normal score of a 95 % interval.
+/// The normal score of a 95% interval.
 const Z: f64 = 1.96;
 /// What is compared if a file has all samples.
 const USUAL_SHARES: [f64; 7] = [0.1, 0.25, 0.5, 0.9, 0.95, 0.99, 0.999];

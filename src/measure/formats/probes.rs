@@ -30,7 +30,7 @@ pub(super) fn note_losses(measured: &mut Measured, ends: &Ends, sent: f64, recei
     if received < sent {
         let percent = (sent - received) / sent * 100.0;
         measured.note(format!(
-            "{} to {}: {percent:.1} % of the packets were lost",
+            "{} to {}: {percent:.1}% of the packets were lost",
             ends.from, ends.to
         ));
     }

@@ -431,7 +431,7 @@ fn first_histogram<'s>(
     if used.is_empty() {
         measured.note(
             "export the series `…_bucket`; `histogram_quantile` interpolates within a bucket and \
-             can be 30 % too high",
+             can be 30% too high",
         );
     }
     (family, used)

@@ -1,4 +1,4 @@
-//! `wrk --latency`: <https://github.com/wg/wrk>. It is only recognised to say why it is of no use.
+//! `wrk --latency`: <https://github.com/wg/wrk>. It is only recognized to say why it is of no use.
 
 use crate::measured::Measured;
 use crate::reading::{Format, Input, Reading};

@@ -64,8 +64,8 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
 }
 
 impl<'s> Populations<'s> {
-    /// An unknown name is a location only if times or round trips were `measured` there. Otherwise it
-    /// is some visitor.
+    /// An unknown name is a location only if times or round trips were `measured` there. Otherwise
+    /// it is some visitor.
     fn new(
         source: &'s Source,
         places: &Places,
@@ -129,8 +129,8 @@ impl<'s> Populations<'s> {
 
         if self.places_of_rest > 0 {
             writer.warn(format!(
-                "{}: the requests of {} without a location ({} %) are spread over the world; name \
-                 locations with --place",
+                "{}: the requests of {} without a location ({}%) are spread over the world; name \
+                 locations with --location",
                 self.source.name(),
                 pluralize(self.places_of_rest, "sender"),
                 rounded(100.0 * self.rest.total() / self.traffic.total())

@@ -44,7 +44,7 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
             .any(|ends| ends.from == name || ends.to == name)
         {
             writer.comment(format!(
-                "The file does not say where `{name}` is: --place {name}=LOCATION"
+                "The file does not say where `{name}` is: --location {name}=LOCATION"
             ));
         }
     }

@@ -275,7 +275,7 @@ impl RequestLog {
             return None;
         }
         Some(format!(
-            "some places have requests in only a part of the log, but rates are means over all of \
+            "some locations have requests in only part of the log, but rates are means over all of \
              it: {}",
             rates.join(", ")
         ))

@@ -155,7 +155,7 @@ impl Period {
 
     /// Many pauses, each too short for a gap, can still take most of the time.
     fn describe_bursts(&self, moments: &[f64]) -> Option<String> {
-        /// A Poisson process spends 0.05 % of its time in such pauses.
+        /// A Poisson process spends 0.05% of its time in such pauses.
         const MIN_PAUSE_IN_MEANS: f64 = 10.0;
         const MIN_IDLE_SHARE: f64 = 0.25;
 

@@ -69,7 +69,7 @@ impl Snapshot {
 pub struct TierEntry {
     /// The result of the fetch or the write that filled the entry.
     pub snapshot: Snapshot,
-    /// The first instant at which the entry is no longer fresh. It may still be served afterwards,
+    /// The first instant at which the entry is no longer fresh. It may still be served afterward,
     /// as `stale_while_revalidate` and `stale_if_error` allow.
     pub expires: Time,
 }

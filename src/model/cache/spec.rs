@@ -10,8 +10,7 @@ use super::capacity::Capacity;
 use super::ttl::{Ttl, TtlCap};
 use crate::station::{CacheService, ServiceSpec};
 
-/// The rules of one tier of caches. It needs at least one of `ttl`, `sliding_ttl` and
-/// `refresh_every`.
+/// The settings of a cache tier. Set at least one of `ttl`, `sliding_ttl` and `refresh_every`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(
@@ -44,9 +43,8 @@ pub struct TierSpec {
     pub negative: bool,
     /// TTL of cached "not found" results; default `ttl`.
     pub negative_ttl: Option<Duration>,
-    /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress;
-    /// default true. If the answer cannot be stored, the requests that wait are fetched one after
-    /// another.
+    /// Request coalescing: whether a miss joins an in-flight fetch of the same key; default true.
+    /// If the response is uncacheable, the waiting requests are fetched one at a time.
     #[serde(default = "defaults::yes")]
     pub coalesce: bool,
     /// Refresh ahead: a hit within this time before expiry fetches the key again in the background;
@@ -130,9 +128,9 @@ pub struct PurgeSpec {
     /// false. They can then be served as `stale_while_revalidate` and `stale_if_error` allow.
     #[serde(default)]
     pub soft: bool,
-    /// Purges are collected and sent together at this interval, with a random phase in each trial;
-    /// default 0s, each one at once. A batch is one message to each location, with one delay and
-    /// one loss.
+    /// Batching interval for purges, with a random phase in each trial; default 0s, which sends
+    /// each purge immediately. A batch is one message per location, so it is delayed or lost as a
+    /// whole.
     #[serde(default)]
     pub batch: Duration,
     /// Delay added to the network delay of each message; default none.
@@ -145,8 +143,8 @@ pub struct PurgeSpec {
     /// al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1).
     #[serde(default)]
     pub lease: bool,
-    /// Time after which each message is sent again, with a delay and a loss of its own, to remove
-    /// old values that were fetched meanwhile; default never.
+    /// Delay before each purge is sent a second time, to remove old values that were fetched in
+    /// between; default never. The second message is delayed and lost independently.
     pub repeat_after: Option<Duration>,
 }
 

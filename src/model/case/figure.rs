@@ -29,7 +29,7 @@ pub enum Figure {
     LostUpdates,
     /// A statistic of the time of whole, unbroken flows.
     FlowTime(Stat),
-    /// The mean number of times that an unbroken flow repeats a step.
+    /// The mean number of times that a successful flow repeats a step.
     FlowRetries,
     /// A statistic of the latency of reads.
     Read(Stat),
@@ -407,7 +407,7 @@ fn for_kinds(kinds: &[OpKind], metric: MetricName, stat: Stat) -> Vec<Measure> {
         .collect()
 }
 
-/// The shortest text with which a goal selects a measure.
+/// The shortest text with which a threshold selects a measure.
 fn name_of_measure(measure: Measure) -> String {
     let metric = measure.definition();
     let mut name = match measure.op {

@@ -66,7 +66,7 @@ pub struct FlowStep {
 
 /// One of the keys that belong to each item.
 ///
-/// If a namespace holds `of` keys of each item, they are neighbours: item `i` has the keys from
+/// If a namespace holds `of` keys of each item, they are neighbors: item `i` has the keys from
 /// `i * of` on.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct ItemKey {

@@ -84,7 +84,7 @@ impl Case {
 
     fn reads_latest(&self, namespace: &Namespace) -> bool {
         let policy = &namespace.policy;
-        (policy.reads_are_fresh() || policy.reads_at_synchronised_followers())
+        (policy.reads_are_fresh() || policy.reads_at_synchronized_followers())
             && self.keeps_all_writes(namespace)
     }
 

@@ -53,7 +53,7 @@ impl<'a> KeyMix<'a> {
         // All other operations follow the popularity of the namespace.
         let assigned: f64 = components.iter().map(|component| component.weight).sum();
         let remainder = WeightedPopularity {
-            popularity: case.namespaces[namespace].catalogue.popularity(),
+            popularity: case.namespaces[namespace].catalog.popularity(),
             weight: 1.0 - assigned,
         };
         components.insert(0, remainder);

@@ -10,7 +10,6 @@ mod closed_loops;
 mod dependence;
 mod figure;
 mod flow;
-mod goals;
 mod guarantees;
 mod incidents;
 mod key_mix;
@@ -29,6 +28,7 @@ mod shortcuts;
 mod sites;
 mod slices;
 mod sweep_axis;
+mod thresholds;
 mod trace;
 mod trial_limits;
 mod writes;
@@ -48,7 +48,6 @@ pub use change_stream::ChangeStream;
 pub use closed_loops::ClosedLoops;
 pub use figure::{Figure, Unit, WRITE_KINDS};
 pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
-pub use goals::{Cities, Goal, Objective, Operator, Period, Selection};
 pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
@@ -69,6 +68,7 @@ pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
+pub use thresholds::{Cities, Objective, Operator, Period, Selection, Threshold};
 pub use trace::{LocationShare, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
@@ -116,8 +116,9 @@ pub struct Case {
     /// empty if no site has a capacity.
     pub capacities: Vec<Option<Capacity>>,
     /// The limits that the results must meet.
-    pub goals: Vec<Goal>,
-    /// What decides among the cases that meet their goals; the same in all cases of a scenario.
+    pub thresholds: Vec<Threshold>,
+    /// What decides among the cases that meet their thresholds; the same in all cases of a
+    /// scenario.
     pub objective: Option<Objective>,
     /// The metrics that the summary leads with, after those of the objective and the thresholds.
     pub shown: Vec<Selection>,

@@ -26,7 +26,7 @@ pub struct Namespace {
     /// The limits of its quota that have no burst left by then.
     pub exhausted: ExhaustedLimits,
     /// Its keys, with their popularity and the sizes of their values.
-    pub catalogue: Keys,
+    pub catalog: Keys,
     /// Locations of its replicas.
     pub placement: Placement,
     /// How writes reach the replicas and how reads are answered.
@@ -57,7 +57,7 @@ pub struct Namespace {
     pub catch_up: CatchUp,
     /// Request quota; unlimited if `None`.
     pub quota: Option<QuotaSpec>,
-    /// How updates (get, change, put) are executed.
+    /// How read-modify-write updates are executed.
     pub updates: UpdatesSpec,
     /// Timeout of a request to the replicas, if there is one.
     pub timeout: Option<Duration>,
@@ -299,8 +299,8 @@ pub struct SystemLimits {
     /// Minimum time after which a written value expires (`expires` of clients and traces); default
     /// none.
     pub min_expiry: Option<Duration>,
-    /// For a service: what its customers can change, such as `["ttl"]`. `edgelag why` tests no
-    /// other change of its caches and replicas. By default, everything can be changed.
+    /// The settings that customers of a hosted service can change, such as `["ttl"]`. `edgelag why`
+    /// tries no other changes to its caches and replicas. By default, everything is adjustable.
     pub(crate) adjustable: Option<Vec<Adjustable>>,
     /// Where the limits are published, and when.
     pub source: String,
@@ -318,7 +318,7 @@ pub enum Adjustable {
     Caching,
     /// Whether and how writes purge the caches.
     Purge,
-    /// Which replicas answer a read.
+    /// Which replicas serve a read.
     Reads,
     /// Whether a write waits for more replicas.
     Writes,

@@ -160,7 +160,7 @@ impl Needs {
             duration: _,
             // They are not simulated.
             label: _,
-            goals: _,
+            thresholds: _,
             objective: _,
             shown: _,
         } = case;
@@ -249,7 +249,7 @@ impl Needs {
             exhausted: _,
             has_faults,
             may_fail,
-            catalogue,
+            catalog,
             updates,
             begins,
             // They make operations fail, which `may_fail` covers.
@@ -294,10 +294,10 @@ impl Needs {
             needs |= Needs::for_quota(quota);
         }
 
-        if catalogue.popularity().changes_with_time() {
+        if catalog.popularity().changes_with_time() {
             needs.depend_on(Dependence::LatestKeys);
         }
-        if catalogue.existing() != Probability::ONE {
+        if catalog.existing() != Probability::ONE {
             needs.depend_on(Dependence::AbsentValues);
         }
         if matches!(updates, UpdatesSpec::CompareAndSet(_)) && has_updates(case) {

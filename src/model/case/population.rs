@@ -9,7 +9,7 @@ use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::conflicts::Retries;
 use crate::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity};
 
-/// Clients with the same behaviour.
+/// Clients with the same behavior.
 #[derive(Clone, Debug)]
 pub struct Population {
     /// The `NAME` of `[client.NAME]`. Their random streams depend on it.

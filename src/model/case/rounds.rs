@@ -75,8 +75,8 @@ impl Rounds {
 }
 
 impl Case {
-    /// The approximate work of one trial, in events. It follows from the scenario alone, so a budget
-    /// in this unit gives the same results on any machine.
+    /// The approximate work of one trial, in events. It follows from the scenario alone, so a
+    /// budget in this unit gives the same results on any machine.
     ///
     /// The weights were fitted to CPU times; an event takes about 0.1 µs.
     pub fn events(&self) -> f64 {
@@ -137,7 +137,7 @@ impl Case {
                 let caches =
                     namespace.visibility.readers.len() as f64 * f64::from(rules.sub_caches);
                 let limit = namespace.own_limited_caches(tier);
-                let keys = namespace.catalogue.count() as f64;
+                let keys = namespace.catalog.count() as f64;
                 let entries = caches * limit.map_or(keys, |limit| limit.entries.min(keys));
                 polls += entries.min(operations) * seconds / interval.as_secs_f64();
             }

@@ -39,12 +39,12 @@ pub struct Token {
     pub when_behind: WhenBehind,
     /// Time after which such a read fails, from its arrival at the replica; none by default.
     pub timeout: Option<Duration>,
-    /// Which reads it holds back at a replica that follows a leader; default `log`.
+    /// Which reads the token applies to at a follower; default `log`.
     #[serde(default)]
     pub covers: TokenScope,
 }
 
-/// What a session token demands of a replica that follows a leader.
+/// What a follower must have applied to satisfy a session token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TokenScope {

@@ -76,9 +76,9 @@ impl LimitedCaches {
         let mut all_keys = 0.0;
         let mut all_bytes = 0.0;
         for namespace in users {
-            let keys = namespace.catalogue.count() as f64;
+            let keys = namespace.catalog.count() as f64;
             all_keys += keys;
-            all_bytes += keys * namespace.catalogue.mean_size();
+            all_bytes += keys * namespace.catalog.mean_size();
         }
 
         let mean_size = (all_bytes / all_keys).max(1.0);

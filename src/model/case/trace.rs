@@ -183,7 +183,7 @@ impl TraceCounts {
         keep_shortest(&mut self.shortest_ttl, row.ttl);
         keep_shortest(&mut self.shortest_expiry, row.expires);
 
-        // Pack the row into two 64-bit words. Rotations and shifts keep its fields from cancelling
+        // Pack the row into two 64-bit words. Rotations and shifts keep its fields from canceling
         // each other.
         let location = location.map_or(u16::MAX, |location| location.0);
         let times = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);

@@ -74,7 +74,7 @@ impl Case {
 
         let mut mean = 0.0;
         let mut variance = 0.0;
-        for (key, count) in rank_groups(namespace.catalogue.count() as u32) {
+        for (key, count) in rank_groups(namespace.catalog.count() as u32) {
             let reads = self.key_rate(self.clients(index), &[OpKind::Read], key);
             let writes = self.key_rate(self.writers(index), &WRITE_KINDS, key);
 
@@ -97,7 +97,7 @@ impl Case {
     ) -> f64 {
         let mut rate = 0.0;
         for clients in clients {
-            let usual = self.namespaces[clients.namespace].catalogue.popularity();
+            let usual = self.namespaces[clients.namespace].catalog.popularity();
             for &kind in kinds {
                 let popularity = clients
                     .keys_for(kind)

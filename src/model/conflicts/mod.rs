@@ -17,9 +17,9 @@ pub enum ConflictsSpec {
     /// Last writer wins by arrival: the write that reached its coordinator last wins.
     #[default]
     Arrival,
-    /// Last writer wins by time stamp; clocks have skew and drift.
+    /// Last writer wins by timestamp; clocks have skew and drift.
     Clock(ClockSpec),
-    /// Like `clock`, but a clock that receives a later time stamp advances to it, so a write is
+    /// Like `clock`, but a clock that receives a later timestamp advances to it, so a write is
     /// ordered after every write it has seen (hybrid logical clocks; Kulkarni et al., OPODIS 2014).
     HybridClock(ClockSpec),
     /// Keeps concurrent writes as siblings: reads return all of them, and an update merges the

@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 use edgelag_base::math::exp2;
 use edgelag_base::{Duration, Probability, Problem, defaults};
 
-/// How clients perform an update (get, change, put).
+/// How clients perform a read-modify-write update.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum UpdatesSpec {
@@ -42,9 +42,8 @@ pub struct Retries {
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Duration,
-    /// By how much each wait varies, uniformly in both directions: `"60%"` turns 125 ms into 50 to
-    /// 200 ms. `true`, the default, is 100%. Without jitter, operations that fail together are also
-    /// repeated together.
+    /// Uniform variation of each wait: `"60%"` turns 125 ms into 50 to 200 ms. The default, `true`,
+    /// means 100%. Without jitter, operations that fail together also retry together.
     #[serde(default = "Jitter::full")]
     pub jitter: Jitter,
     /// Retry budget of the clients at one location, as a share of the operations they begin;

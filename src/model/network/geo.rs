@@ -5,9 +5,9 @@
 //! The hubs, the links and the constants of the backbone profile were fitted to public round-trip
 //! measurements of two clouds (2026; see the page Network of the guide).
 //!
-//! On these two clouds, the estimate is within 7 % of the measurement for half of all pairs, and
-//! within 22 % for nine tenths. On clouds that were not used for the fit, these figures are 6 to 7
-//! % and 12 to 21 %. For comparison, two providers differ by 5.5 to 7.7 % in the median between the
+//! On these two clouds, the estimate is within 7% of the measurement for half of all pairs, and
+//! within 22% for nine tenths. On clouds that were not used for the fit, these figures are 6 to 7
+//! % and 12 to 21%. For comparison, two providers differ by 5.5 to 7.7% in the median between the
 //! same two cities.
 //!
 //! The largest errors occur where a cloud seems to route traffic around the other side of the
@@ -57,7 +57,7 @@ struct HubDistance {
 /// Cities where long-distance cables meet, and the shortest path between any two of them.
 pub struct HubGraph {
     hubs: Vec<Hub>,
-    /// The shortest path lengths in kilometres, by the indices of both hubs.
+    /// The shortest path lengths in kilometers, by the indices of both hubs.
     km: Vec<Vec<f64>>,
 }
 
@@ -115,7 +115,7 @@ impl HubGraph {
         HubDistances { end, hubs }
     }
 
-    /// The path length in kilometres: at least the great circle, and bitwise equal in both
+    /// The path length in kilometers: at least the great circle, and bitwise equal in both
     /// directions.
     pub(crate) fn path_km(&self, from: &HubDistances, to: &HubDistances) -> f64 {
         if from.end.region == to.end.region {
@@ -316,7 +316,7 @@ mod tests {
         }
     }
 
-    /// Each of the cities is in the same country as its nearest hub, or in a neighbouring one.
+    /// Each of the cities is in the same country as its nearest hub, or in a neighboring one.
     #[test]
     fn the_nearest_hub_determines_the_region() {
         assert_eq!(PathEnd::near(at(48.2, 16.4)).region, Area::Europe);

@@ -7,14 +7,14 @@ use serde::Deserialize;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Profile {
-    /// Between data centres of one cloud, on its private network.
+    /// Between data centers of one cloud, on its private network.
     Backbone,
     /// Between hosts on the public internet.
     PublicInternet,
 }
 
 /// Round-trip time as a piecewise linear function of the path length. The first part is steeper
-/// because short paths have more detours and more routers per kilometre.
+/// because short paths have more detours and more routers per kilometer.
 struct LatencyModel {
     /// The round-trip time within one city.
     base_ms: f64,
@@ -52,8 +52,8 @@ impl Profile {
         }
     }
 
-    /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For
-    /// 0 km it is the time between two data centres in one city, not the time inside a data centre.
+    /// The typical round-trip time in milliseconds for a path of this many kilometers (≥ 0). For
+    /// 0 km it is the time between two data centers in one city, not the time inside a data center.
     pub(crate) fn round_trip_ms(self, path_km: f64) -> f64 {
         let model = self.latency_model();
         let near_km = path_km.min(NEAR_KM);
@@ -84,7 +84,7 @@ mod tests {
 
     /// Backbone 0.75 + 10 · 2.05 + 20 · 1.33 and public internet 4.9 + 5 · 2.85, by hand.
     #[test]
-    fn the_slope_changes_at_a_thousand_kilometres() {
+    fn the_slope_changes_at_a_thousand_kilometers() {
         assert!((Profile::Backbone.round_trip_ms(3_000.0) - 47.85).abs() < 1e-9);
         assert!((Profile::PublicInternet.round_trip_ms(500.0) - 19.15).abs() < 1e-9);
     }

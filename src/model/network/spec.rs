@@ -21,7 +21,7 @@ pub enum Leg {
     ReadResponse,
     /// Write from a coordinator or primary to a replica.
     WriteRequest,
-    /// Acknowledgement of `WriteRequest`.
+    /// Acknowledgment of `WriteRequest`.
     WriteAck,
 }
 
@@ -65,7 +65,7 @@ pub struct LegsSpec {
     pub(crate) read_response: Option<Dist<Duration>>,
     /// Write from a coordinator or primary to a replica (W in the WARS model).
     pub(crate) write_request: Option<Dist<Duration>>,
-    /// Acknowledgement of `write_request` (A in the WARS model).
+    /// Acknowledgment of `write_request` (A in the WARS model).
     pub(crate) write_ack: Option<Dist<Duration>>,
 }
 

@@ -36,5 +36,5 @@ edgelag_base::named! {
 }
 
 /// A month of 30 days, in seconds; costs are scaled to it. Providers that bill by the hour use
-/// 730 h, which is 1.4 % more.
+/// 730 h, which is 1.4% more.
 pub const MONTH: f64 = edgelag_base::Rate::SECONDS_PER_MONTH;

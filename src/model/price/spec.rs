@@ -16,17 +16,17 @@ const GIGABYTE: f64 = 1e9;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceSpec {
-    /// Name of a built-in price list; `edgelag list prices` shows them. Other keys in this table replace
-    /// the corresponding prices of the list.
+    /// Name of a built-in price list; `edgelag list prices` shows them. Other keys in this table
+    /// replace the corresponding prices of the list.
     pub list: Option<Spanned<String>>,
-    /// Successful client reads and the reads of updates, whether or not a cache answered; and polls.
-    /// With local caches, only the requests that leave the application.
+    /// Successful client reads, including cache hits, the reads of updates, and polls. Local cache
+    /// hits are free.
     pub(crate) reads: Option<RequestPrice>,
     /// Successful client writes and the writes of updates.
     pub(crate) writes: Option<RequestPrice>,
     /// Successful client deletes.
     pub(crate) deletes: Option<RequestPrice>,
-    /// Reads that reached the replicas because no cache answered them, and polls.
+    /// Cache misses that reached the replicas, and polls.
     pub(crate) origin_requests: Option<RequestPrice>,
     /// Bytes that the replicas returned for these reads.
     pub(crate) origin_bytes: Option<VolumePrice>,
@@ -37,8 +37,8 @@ pub struct PriceSpec {
     pub(crate) transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
     pub(crate) storage: Option<VolumePrice>,
-    /// Price per month of each of the `servers` of a replica. A
-    /// replica whose requests take no time is billed as one server.
+    /// Monthly price of each of a replica's `servers`. A replica without service times is billed as
+    /// one server.
     pub server_per_month: Option<Money>,
     /// Fixed price per month, independent of use.
     pub(crate) base_per_month: Option<Money>,
@@ -84,7 +84,7 @@ pub(crate) struct RequestsSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct VolumeSpec {
-    /// US dollars per gigabyte; of storage, per month.
+    /// US dollars per gigabyte, or per gigabyte-month for storage.
     pub(crate) each_gb: Money,
     /// Free volume; default 0.
     #[serde(default)]
@@ -95,13 +95,13 @@ pub(crate) struct VolumeSpec {
     pub(crate) each_region: bool,
 }
 
-/// A `RequestsSpec` as a tariff.
+/// A price per request.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(from = "RequestsSpec")]
 #[schemars(with = "RequestsSpec")]
 pub(crate) struct RequestPrice(ItemPrice);
 
-/// A `VolumeSpec` as a tariff.
+/// A price per gigabyte.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(from = "VolumeSpec")]
 #[schemars(with = "VolumeSpec")]

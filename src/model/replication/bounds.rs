@@ -11,17 +11,18 @@ use super::effect::Effect;
 use super::exchange::Exchange;
 use super::log::{LogTarget, Position};
 
-/// How far a follower that answers reads may be behind the leader or primary. The limits apply to
-/// the whole replica, whichever key is read. Set at least one of `versions` and `age`.
+/// How far a follower may fall behind the leader or primary and still serve reads. The limits apply
+/// to the whole replica, not to each key. Set at least one of `versions` and `age`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Bounds {
-    /// Maximum number of writes in the log from the first one that it lacks on, 1 or more.
+    /// Maximum lag in log entries, counted from the first missing write; 1 or more.
     pub(crate) versions: Option<u32>,
-    /// Maximum time since the first write that it lacks, and since its last contact with the
-    /// leader; above 0s.
+    /// Maximum time since the first missing write, and since the last contact with the leader;
+    /// above 0s.
     pub age: Option<Duration>,
-    /// Who waits if a follower exceeds the bounds; by default nobody, because the leader answers.
+    /// Who waits when a follower exceeds the bounds. By default, nobody does: the leader serves the
+    /// read.
     #[serde(default)]
     pub(crate) waits: WhoWaits,
 }
@@ -36,8 +37,8 @@ pub(crate) enum WhoWaits {
     Nobody,
     /// The reader, until the follower has what the bounds required when the read arrived.
     Reader,
-    /// The reader, and in the same way each writer, until all followers have it that are not
-    /// known to be down.
+    /// Readers, and also writers, which wait until every follower not known to be down is within
+    /// the bounds.
     Writer,
 }
 

@@ -4,7 +4,7 @@
 //! and notifies the followers of the commit.
 //!
 //! When the leader fails, the new leader has every write that a majority had. A write without
-//! majority acknowledgement to the old leader is lost, and its client times out. (Raft might still
+//! majority acknowledgment to the old leader is lost, and its client times out. (Raft might still
 //! commit it; its client cannot tell the difference.)
 
 use std::collections::BTreeMap;
@@ -42,9 +42,9 @@ pub struct ConsensusSpec {
     /// and never lead, as in Spanner.
     #[serde(default)]
     pub(crate) witnesses: Vec<String>,
-    /// Locations of members that only vote in elections, as in MongoDB. They store nothing, so a
-    /// write needs a majority of all votes from the other voters, or all of those if they are
-    /// fewer.
+    /// Locations of members that only vote in elections, as in MongoDB. Arbiters store nothing, so
+    /// the other voters must form a write's majority. If they are too few, all of them must
+    /// acknowledge it.
     #[serde(default)]
     pub(crate) arbiters: Vec<String>,
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
@@ -62,7 +62,7 @@ pub struct ConsensusSpec {
     /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
     pub(crate) commit_notice: Duration,
-    /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
+    /// Time a write waits after its majority acknowledgment, as the commit wait of Spanner;
     /// default 0s.
     #[serde(default)]
     pub(crate) commit_wait: Duration,
@@ -72,7 +72,7 @@ pub struct ConsensusSpec {
     /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
     /// vote does not wait for this.
     pub(crate) replay_lag: Option<Dist<Duration>>,
-    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
     /// Whether members serve a write before they know of its commit, as with the read concern
@@ -388,12 +388,12 @@ impl Consensus {
             });
         }
 
-        // The leader's own log counts towards the majority.
-        self.count_acknowledgement(write, context);
+        // The leader's own log counts toward the majority.
+        self.count_acknowledgment(write, context);
     }
 
     /// Counts one more voter that has the write in its log.
-    fn count_acknowledgement(&self, write: &mut Exchange, context: &mut PolicyContext) {
+    fn count_acknowledgment(&self, write: &mut Exchange, context: &mut PolicyContext) {
         write.responses += 1;
         if write.responses != self.majority() {
             return;
@@ -494,7 +494,7 @@ impl Consensus {
                 let delivery = self.spec.reads.confirmation_delivery();
                 self.send_to_voters(Message::ConfirmLeader, delivery, context);
 
-                // The leader's own vote counts towards the majority.
+                // The leader's own vote counts toward the majority.
                 self.count_confirmation(read, context);
             }
             ConsensusRead::Follower => context.send_to(leader, Message::ReadIndex),
@@ -560,7 +560,7 @@ impl Consensus {
         }
 
         match message {
-            Message::Stored { .. } => self.count_acknowledgement(exchange, context),
+            Message::Stored { .. } => self.count_acknowledgment(exchange, context),
             Message::LeaderConfirmed => self.count_confirmation(exchange, context),
             Message::Timer(Timer::WaitOver) => self.commit(exchange, context),
             _ => {}

@@ -29,10 +29,9 @@ pub struct ContactsSpec {
     /// When in each interval a replica starts its contacts; default `spread`.
     #[serde(default)]
     pub(crate) timing: Timing,
-    /// Lifetime of tombstones, the marks of deleted keys, as `gc_grace_seconds` in Cassandra;
-    /// default unlimited. A replica forgets a delete when its tombstone expires. Another replica
-    /// that has missed the delete can then give it the old value back. Replicas that merge never
-    /// forget deletes.
+    /// Tombstone lifetime, like `gc_grace_seconds` in Cassandra; default unlimited. Once a
+    /// tombstone expires, a replica that missed the delete can resurrect the old value. Merging
+    /// replicas keep tombstones forever.
     pub(crate) tombstones: Option<Duration>,
 }
 

@@ -153,16 +153,16 @@ impl PolicyContext<'_> {
         self.commit(exchange);
     }
 
-    /// Counts an acknowledgement of a write, and commits it with the `needed`-th one.
-    pub(super) fn count_acknowledgement(&mut self, exchange: &mut Exchange, needed: u16) {
+    /// Counts an acknowledgment of a write, and commits it with the `needed`-th one.
+    pub(super) fn count_acknowledgment(&mut self, exchange: &mut Exchange, needed: u16) {
         exchange.responses += 1;
         if exchange.responses >= needed {
             self.commit_once(exchange);
         }
     }
 
-    /// Commits a write that has enough acknowledgements. Only the first call has an effect, so
-    /// later acknowledgements do not answer the client again.
+    /// Commits a write that has enough acknowledgments. Only the first call has an effect, so
+    /// later acknowledgments do not answer the client again.
     pub(super) fn commit_once(&mut self, exchange: &mut Exchange) {
         if !exchange.has_enough {
             exchange.has_enough = true;

@@ -2,7 +2,7 @@
 //! simulation runs it.
 //!
 //! The location of the client coordinates. A write commits when the policy accepts the
-//! acknowledgements that have arrived there.
+//! acknowledgments that have arrived there.
 //!
 //! The trait numbers replicas with plain `u16`, so that its users need no type of this crate.
 
@@ -24,7 +24,7 @@ use super::exchange::Exchange;
 use super::placement::Placement;
 use super::replica_set::ReplicaSet;
 
-/// An exchange records its acknowledgements in a [`ReplicaSet`].
+/// An exchange records its acknowledgments in a [`ReplicaSet`].
 const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
 
 /// How many random values are tried to find the replicas that a read can ask.
@@ -49,7 +49,7 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
     fn read(&self, read: &Operation) -> ReadQuorum;
 
     /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
-    /// or the client's location (`None`, the default). Every replica sends its acknowledgement
+    /// or the client's location (`None`, the default). Every replica sends its acknowledgment
     /// directly to the client's location.
     ///
     /// edgelag calls this method again each time a node has received the write. If the answer
@@ -158,7 +158,7 @@ impl<'a> Operation<'a> {
 /// The policies that a program has added, by the names that scenarios use for them.
 pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
 
-/// The name under which a program has given its policy to the library.
+/// The name under which a custom policy was registered with the library.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct CustomSpec(pub String);
 
@@ -285,7 +285,7 @@ impl Custom {
         false
     }
 
-    /// Whether the acknowledgements so far are enough for the policy to commit a write.
+    /// Whether the acknowledgments so far are enough for the policy to commit a write.
     pub(super) fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
         let mut buffer = [0; MAX_REPLICAS];
         let write = Operation::new(exchange, placement, &mut buffer);

@@ -28,7 +28,7 @@ pub enum Message {
         /// The replica that stored it.
         by: ReplicaIx,
     },
-    /// Store this version, which spreads between replicas. No acknowledgement is expected.
+    /// Store this version, which spreads between replicas. No acknowledgment is expected.
     Spread,
     /// Store this older version again if the receiver has the delete of the exchange, whose
     /// tombstone has expired.
@@ -111,7 +111,7 @@ pub enum Effect {
         /// The order relative to other messages.
         delivery: Delivery,
     },
-    /// Starts a timer. It cannot be cancelled: the policy ignores a timer that has nothing to do.
+    /// Starts a timer. It cannot be canceled: the policy ignores a timer that has nothing to do.
     StartTimer {
         /// The participant that receives [`Message::Timer`].
         at: Participant,

@@ -37,7 +37,7 @@ pub struct Exchange {
     pub(super) replica: Option<ReplicaIx>,
     /// The random stream for choices within the exchange.
     pub rng_stream: RngStream,
-    /// The number of responses or acknowledgements so far.
+    /// The number of responses or acknowledgments so far.
     pub(crate) responses: u16,
     /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶.
     ///

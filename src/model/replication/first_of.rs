@@ -195,7 +195,7 @@ impl FirstOf {
         }
     }
 
-    /// Handles the acknowledgement of a read repair. With blocking repair, the last acknowledgement
+    /// Handles the acknowledgment of a read repair. With blocking repair, the last acknowledgment
     /// triggers the reply to the client.
     fn receive_repair_ack(&self, by: ReplicaIx, read: &mut Exchange, context: &mut PolicyContext) {
         read.needs_no_store.insert(by);

@@ -9,7 +9,7 @@ use edgelag_base::{InitialVersions, KeyId, KeySet, ReplicaIx, Time, Version};
 
 use super::expirations::Expirations;
 
-/// A record that a replica has received a version. Afterwards the replica stores that version, or
+/// A record that a replica has received a version. Afterward the replica stores that version, or
 /// another version that covers it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Applied {
@@ -17,7 +17,7 @@ pub struct Applied {
     pub key: KeyId,
     /// The replica that received the version.
     pub replica: ReplicaIx,
-    /// The version that the replica stores afterwards.
+    /// The version that the replica stores afterward.
     pub held: Version,
     /// From when reads at the replica find `held`.
     pub at: Time,

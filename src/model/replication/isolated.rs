@@ -30,7 +30,7 @@ pub struct IsolatedWrite {
     pub applied: Vec<Time>,
     /// When the write commits.
     pub committed: Time,
-    /// When the acknowledgements reach the coordinator, in no particular order.
+    /// When the acknowledgments reach the coordinator, in no particular order.
     acknowledged: Vec<Time>,
 }
 
@@ -63,12 +63,12 @@ impl IsolatedWrite {
         self.applied[replica] = self.applied[replica] + delay;
     }
 
-    /// Commits the write at the `needed`-th acknowledgement; at its start if none is needed.
+    /// Commits the write at the `needed`-th acknowledgment; at its start if none is needed.
     pub(super) fn commit(&mut self, needed: u16) {
         let needed = usize::from(needed);
         let times = &mut self.acknowledged;
 
-        // Avoid sorting for the first and the last acknowledgement. Sorting random times is slow,
+        // Avoid sorting for the first and the last acknowledgment. Sorting random times is slow,
         // because the processor cannot predict its branches.
         self.committed = if needed == 0 {
             Time::ZERO

@@ -1,4 +1,4 @@
-//! Multi-primary replication: every replica accepts writes and sends them to all others afterwards,
+//! Multi-primary replication: every replica accepts writes and sends them to all others afterward,
 //! as in DynamoDB global tables. A write commits when the replica where it entered has applied it,
 //! or, with a `replay_lag`, has received it.
 
@@ -36,7 +36,7 @@ pub struct MultiPrimarySpec {
     /// default none. With it, a replica can miss a write that it has just acknowledged, like a
     /// region of DynamoDB, whose reads go to any of three zones.
     pub(crate) replay_lag: Option<Dist<Duration>>,
-    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
 }
@@ -127,7 +127,7 @@ impl Protocol for MultiPrimary {
             return;
         };
 
-        // The write has already committed, so nobody waits for an acknowledgement.
+        // The write has already committed, so nobody waits for an acknowledgment.
         match message {
             Message::Store => self.store(replica, exchange, context),
             Message::Timer(Timer::Replayed) => context.apply(replica, exchange),

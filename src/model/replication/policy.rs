@@ -32,12 +32,12 @@ use super::traits::Traits;
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[schemars(transform = add_bare_names)]
 pub enum ReplicationSpec {
-    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgements; reads wait for
+    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgments; reads wait for
     /// R responses.
     Quorum(#[serde(deserialize_with = "parameters_or_defaults")] QuorumSpec),
     /// Primary-backup: one replica orders all writes, and the others follow.
     PrimaryBackup(#[serde(deserialize_with = "parameters_or_defaults")] PrimaryBackupSpec),
-    /// Multi-primary: every replica accepts writes and sends them to all others afterwards.
+    /// Multi-primary: every replica accepts writes and sends them to all others afterward.
     MultiPrimary(#[serde(deserialize_with = "parameters_or_defaults")] MultiPrimarySpec),
     /// Consensus: a replicated log with a leader and majority agreement, as in Raft.
     Consensus(#[serde(deserialize_with = "parameters_or_defaults")] ConsensusSpec),

@@ -34,10 +34,10 @@ const ACK_TIMEOUT: Duration = Duration::from_nanos(1_000_000_000);
 pub struct PrimaryBackupSpec {
     /// Location of the primary; one of the namespace's replicas, by default the first.
     pub(crate) primary: Option<String>,
-    /// Which acknowledgements a write waits for; default `asynchronous`.
+    /// Which acknowledgments a write waits for; default `asynchronous`.
     #[serde(default)]
     pub mode: BackupMode,
-    /// Which replica answers reads; default `nearest`.
+    /// Which replica serves reads; default `nearest`.
     #[serde(default)]
     pub read_from: ReadFrom,
     /// How writes reach the backups; default `per-key`.
@@ -49,7 +49,7 @@ pub struct PrimaryBackupSpec {
     /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
     /// default none. Backups apply writes in the order in which they have received them.
     pub(crate) replay_lag: Option<Dist<Duration>>,
-    /// Other lags for single replicas, by their locations: `per_replica.SYD.lag = "2s"`.
+    /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
     /// When a backup acknowledges a write; default `received`.
@@ -60,17 +60,15 @@ pub struct PrimaryBackupSpec {
     /// have acknowledged it.
     #[serde(default)]
     pub(crate) lead_time: Duration,
-    /// Failover delay: when the primary has been down or cut off for this time, the nearest backup
-    /// on the other side becomes the primary; default never. Writes that the new primary lacks are
-    /// lost. An old primary that is cut off goes on accepting writes, and loses them when it
-    /// reaches the new one.
+    /// Failover delay: once the primary has been down or isolated for this long, the nearest backup
+    /// on the other side takes over; default never. Writes that the new primary lacks are lost. An
+    /// isolated old primary keeps accepting writes, and discards them when it rejoins.
     pub(crate) promote_after: Option<Duration>,
-    /// Fencing: a primary that has been cut off for this time refuses writes, as with
-    /// `min-replicas-max-lag` of Redis or `ttl` of Patroni; default never.
+    /// Fencing: a primary that has been isolated for this long rejects writes, like
+    /// `min-replicas-max-lag` in Redis or `ttl` in Patroni; default never.
     pub(crate) fence_after: Option<Duration>,
-    /// Whether a primary that has lost its disk, and was not replaced, serves again at once without
-    /// its data, and its backups copy it, as in Redis without persistence. By default it copies its
-    /// backups first.
+    /// Whether a primary that lost its disk and wasn't replaced restarts empty and overwrites its
+    /// backups, like Redis without persistence. By default, it restores from its backups first.
     #[serde(default)]
     pub(crate) wipes_backups: bool,
     /// Maximum staleness of reads at backups; default unlimited.
@@ -104,7 +102,7 @@ impl PrimaryBackupSpec {
     }
 }
 
-/// Number of backups whose acknowledgement a write waits for.
+/// Number of backups whose acknowledgment a write waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum BackupMode {
@@ -182,7 +180,7 @@ impl PrimaryBackupSpec {
     }
 }
 
-/// Which replica answers a read.
+/// Which replica serves a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadFrom {
@@ -191,8 +189,8 @@ pub enum ReadFrom {
     Nearest,
     /// The primary.
     Primary,
-    /// A random replica, backup or primary, among those that are not known to be down. Each read
-    /// draws anew, as behind a load balancer.
+    /// A random replica, including the primary, that is not known to be down. Each read chooses
+    /// again, as a load balancer would.
     Random,
     /// A random backup among those that are not known to be down; the primary if there is none.
     RandomBackup,
@@ -329,7 +327,7 @@ impl PrimaryBackup {
         context.apply(primary, write);
 
         match self.needed_backups {
-            // An asynchronous write needs no acknowledgement, and can commit at once.
+            // An asynchronous write needs no acknowledgment, and can commit at once.
             NeededBackups::Exactly(_) => self.try_commit(write, context),
             NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
@@ -345,11 +343,11 @@ impl PrimaryBackup {
         if self.lags().delays_replay(backup) {
             context.await_replay(backup);
             if self.acknowledge == Acknowledge::Received {
-                send_acknowledgement(backup, context);
+                send_acknowledgment(backup, context);
             }
         } else {
             context.apply(backup, write);
-            send_acknowledgement(backup, context);
+            send_acknowledgment(backup, context);
         }
 
         let primary = write.serving_replica();
@@ -360,11 +358,11 @@ impl PrimaryBackup {
     fn apply_replayed(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
         context.apply(backup, write);
         if self.acknowledge == Acknowledge::Applied {
-            send_acknowledgement(backup, context);
+            send_acknowledgment(backup, context);
         }
     }
 
-    /// Commits a write if it has enough acknowledgements and its commit time has come.
+    /// Commits a write if it has enough acknowledgments and its commit time has come.
     fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
         let needed = match self.needed_backups {
             NeededBackups::Exactly(count) => count,
@@ -398,7 +396,7 @@ impl PrimaryBackup {
     }
 
     /// Whether a write goes straight to each backup, and waits for nothing but a fixed number of
-    /// acknowledgements.
+    /// acknowledgments.
     pub(super) fn is_isolable(&self) -> bool {
         self.propagator.is_direct()
             && self.bounds.is_none()
@@ -527,7 +525,7 @@ impl Protocol for PrimaryBackup {
     }
 }
 
-fn send_acknowledgement(backup: ReplicaIx, context: &mut PolicyContext) {
+fn send_acknowledgment(backup: ReplicaIx, context: &mut PolicyContext) {
     let stored = Message::Stored { by: backup };
     context.send(
         Participant::Replica(backup),

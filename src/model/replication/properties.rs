@@ -496,7 +496,7 @@ impl Policy {
     }
 
     /// Whether a follower answers a read after it has applied all that the leader had committed.
-    pub(crate) fn reads_at_synchronised_followers(&self) -> bool {
+    pub(crate) fn reads_at_synchronized_followers(&self) -> bool {
         self.traits.reads.steps() == Some(ReadSteps::SyncWithLeader)
     }
 

@@ -9,7 +9,7 @@ use super::placement::Placement;
 use super::requester::Destination;
 use super::traits::Traits;
 
-/// The behaviour of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,
+/// The behavior of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,
 /// and offers the same methods to the simulation.
 ///
 /// All trials share one value, so a policy keeps the state of an operation in its [`Exchange`].

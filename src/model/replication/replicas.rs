@@ -183,7 +183,7 @@ impl Replicas {
     }
 
     /// Delivers a version to a replica, which joins it with its stored version. Returns the version
-    /// that the replica stores afterwards.
+    /// that the replica stores afterward.
     ///
     /// # Panics
     /// The replicas are a recorded history.

@@ -19,7 +19,7 @@ pub struct Requester {
     pub(super) target: Target,
 }
 
-/// Where a read goes that needs a fresher version than usual. It passes all caches.
+/// Where a fallback read goes. It bypasses all caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StrongRead {
@@ -43,7 +43,7 @@ pub(super) enum Target {
 }
 
 impl Requester {
-    /// An requester of whom nothing else is known.
+    /// A requester about which nothing else is known.
     #[inline]
     pub const fn new(location: LocationIx, rng_stream: RngStream) -> Requester {
         Requester {

@@ -21,15 +21,14 @@ use super::traits::{Copies, Propagation, Recovery, Traits, Writer};
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SingleSpec {
-    /// Whether each key lives at a replica of its own, as with a Durable Object for each key. This
-    /// is the replica nearest to the key's home (`keys.at_home` of the clients); without homes, the
-    /// locations of the clients get keys in proportion to their operations. Default false: the
-    /// namespace must list exactly one replica.
+    /// Whether keys are spread over the replicas, like one Durable Object per key. Each key lives
+    /// nearest to its home (the clients' `keys.at_home`). Without homes, keys are assigned to
+    /// client locations in proportion to their traffic. Default false, which requires exactly one
+    /// replica.
     #[serde(default)]
     pub(crate) per_key: bool,
-    /// Whether each write is also stored elsewhere before it is answered, as by the followers of a
-    /// Durable Object. A replica that loses its disk then has all data again when its outage ends.
-    /// The time for this storage belongs in `service.write`. Default false.
+    /// Whether writes are backed up before they are acknowledged, as in a Durable Object, so that a
+    /// lost disk loses no data. Include the time for this in `service.write`. Default false.
     #[serde(default)]
     pub(crate) durable: bool,
 }

@@ -1,6 +1,6 @@
 //! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A
 //! write goes to all stores in parallel. It commits when the gateway has received enough
-//! acknowledgements: one, k or all, as [`Ack`] specifies.
+//! acknowledgments: one, k or all, as [`Ack`] specifies.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -53,7 +53,7 @@ pub enum Ack {
 #[derive(Clone, Debug)]
 pub struct Stores {
     count: u16,
-    /// The number of acknowledgements that a write waits for.
+    /// The number of acknowledgments that a write waits for.
     needed_acks: u16,
     read: StoreRead,
     repair: Option<Repair>,
@@ -227,7 +227,7 @@ impl Protocol for Stores {
         if let Participant::Replica(store) = at {
             context.serve(store, message, exchange);
         } else if let Message::Stored { .. } = message {
-            context.count_acknowledgement(exchange, self.needed_acks);
+            context.count_acknowledgment(exchange, self.needed_acks);
         }
     }
 }

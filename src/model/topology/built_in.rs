@@ -17,7 +17,7 @@ pub struct BuiltInLocation {
     /// Country code, ISO 3166-1 alpha-2.
     pub country: &'static str,
     /// Coordinates of the airport or of the city that the provider names; accurate to some tens of
-    /// kilometres.
+    /// kilometers.
     pub coordinates: Coordinates,
     /// The area of the country, which can differ from that of the nearest hub.
     pub region: Area,
@@ -43,7 +43,7 @@ impl BuiltInLocation {
 pub(crate) enum LocationKind {
     /// A city with points of presence of edge networks.
     Edge,
-    /// A data centre region of a cloud provider.
+    /// A data center region of a cloud provider.
     Cloud,
 }
 

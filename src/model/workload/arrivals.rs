@@ -32,8 +32,8 @@ pub enum ArrivalsSpec {
     Every(Duration),
     /// Closed loop: each client waits for the response, then thinks before its next operation.
     Closed {
-        /// Number of clients, from 1 to 100,000 per location. They are split like a rate; what does
-        /// not divide evenly goes to the locations with the largest remainders, then to the first.
+        /// Number of clients, from 1 to 100,000 per location. They are split across locations like
+        /// a rate, using the largest remainder method.
         clients: u32,
         /// Mean think time; exponentially distributed. Anything shorter than 1 µs counts as 1 µs.
         think: Duration,

@@ -229,7 +229,7 @@ mod tests {
             .collect()
     }
 
-    /// By hand: of ten keys, a location with 80 % of the operations has eight, and each other one
+    /// By hand: of ten keys, a location with 80% of the operations has eight, and each other one
     /// has one. A location without operations has none.
     #[test]
     fn locations_have_keys_in_proportion_to_their_operations() {
@@ -243,8 +243,8 @@ mod tests {
     }
 
     /// The shares of all keys at a location add up to 1, and match the sampled ones within five
-    /// standard deviations. By hand: the first of two keys at home has 2/3 of 90 %, and 2/3 of a
-    /// third of the other 10 %.
+    /// standard deviations. By hand: the first of two keys at home has 2/3 of 90%, and 2/3 of a
+    /// third of the other 10%.
     #[test]
     fn shares_match_the_sampled_keys() {
         const DRAWS: u32 = 200_000;

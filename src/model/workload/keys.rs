@@ -285,7 +285,7 @@ mod tests {
 
     /// A new key every second, among ten.
     const LATEST: &str = "count = 10\npopularity.latest = { zipf = 1.0, every = '1s' }";
-    /// Two of four keys receive 90 %.
+    /// Two of four keys receive 90%.
     const HOT_SPOT: &str = "count = 4\npopularity.hot-spot = { keys = '50%', operations = '90%' }";
 
     fn parse(text: &str) -> Keys {
@@ -344,7 +344,7 @@ mod tests {
         }
     }
 
-    /// Two of ten keys receive 90 %: 45 % each, and 1.25 % for each other key.
+    /// Two of ten keys receive 90%: 45% each, and 1.25% for each other key.
     #[test]
     fn a_hot_spot_gets_its_share() {
         let keys = parse("count = 10\npopularity.hot-spot = { keys = '20%', operations = '90%' }");
@@ -371,7 +371,7 @@ mod tests {
         assert_close(shares[7], 0.1 / harmonic);
     }
 
-    /// By hand: 1, 1/2 and 1/3 of 11/6; two of four keys with 90 %.
+    /// By hand: 1, 1/2 and 1/3 of 11/6; two of four keys with 90%.
     #[test]
     fn the_share_of_each_key_matches_the_distribution() {
         for (text, expected_shares) in [
@@ -418,7 +418,7 @@ mod tests {
             .sum()
     }
 
-    /// By hand: 1 + 1/2 of 25/12; two of four hot keys with 90 %, then a third key with 5 %. The
+    /// By hand: 1 + 1/2 of 25/12; two of four hot keys with 90%, then a third key with 5%. The
     /// long distribution is summed directly.
     #[test]
     fn the_hottest_keys_have_their_share() {
@@ -450,7 +450,7 @@ mod tests {
     }
 
     /// Half of the keys have 2 kB on average. The sum over a million keys has a standard deviation
-    /// of 1,000 · √3 kB, which is 0.17 %; the tolerance is four of them.
+    /// of 1,000 · √3 kB, which is 0.17%; the tolerance is four of them.
     #[test]
     fn the_expected_size_of_many_keys_continues_the_sum() {
         for count in [1_000_000, 1_000_001, 100_000_000] {

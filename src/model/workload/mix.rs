@@ -29,7 +29,7 @@ pub struct MixSpec {
     pub read: f64,
     /// Weight of writes; default 0.
     pub write: f64,
-    /// Weight of updates (read, change, write back); default 0.
+    /// Weight of read-modify-write updates; default 0.
     pub update: f64,
     /// Weight of deletes; default 0.
     pub delete: f64,
@@ -42,17 +42,17 @@ pub struct MixSpec {
 /// it needs scans.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 pub(crate) enum Ycsb {
-    /// Update heavy: 50 % reads, 50 % writes.
+    /// Update heavy: 50% reads, 50% writes.
     A,
-    /// Read mostly: 95 % reads, 5 % writes.
+    /// Read mostly: 95% reads, 5% writes.
     B,
     /// Reads only.
     C,
-    /// Read latest: 95 % reads, 5 % inserts. Requires `popularity.latest`.
+    /// Read latest: 95% reads, 5% inserts. Requires `popularity.latest`.
     D,
-    /// Short ranges: 95 % scans, 5 % inserts. Not supported.
+    /// Short ranges: 95% scans, 5% inserts. Not supported.
     E,
-    /// Read-modify-write: 50 % reads, 50 % updates.
+    /// Read-modify-write: 50% reads, 50% updates.
     F,
 }
 
@@ -91,7 +91,7 @@ impl Ycsb {
 /// The number of operation types.
 const KINDS: usize = OpKind::ALL.len();
 
-/// A checked mix, as cumulative shares.
+/// The relative weights of the operations.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "MixSpec")]
 #[schemars(with = "MixSpec")]
@@ -152,7 +152,7 @@ impl Mix {
         Mix::from_weights(OpKind::ALL.map(|kind| self.share(kind) * factor(kind))).ok()
     }
 
-    /// Checks and normalises weights in the order of [`OpKind::ALL`].
+    /// Checks and normalizes weights in the order of [`OpKind::ALL`].
     fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {
             if !weight.is_finite() || weight < 0.0 {

@@ -410,10 +410,10 @@ impl Tail {
 }
 
 /// Approximates [`PowerCurve::area_inverse`] over an interval of areas without logarithms. The
-/// interval is cut into equal segments, each with a Taylor series around its centre.
+/// interval is cut into equal segments, each with a Taylor series around its center.
 ///
 /// The function is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or exp(a) if s is 1. For a step Δa from
-/// the centre, let e = Δa / x^(1 - s). Then the series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 +
+/// the center, let e = Δa / x^(1 - s). Then the series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 +
 /// …).
 #[derive(Clone, Debug)]
 struct InverseApprox {
@@ -424,7 +424,7 @@ struct InverseApprox {
 
 #[derive(Clone, Copy, Debug)]
 struct SeriesSegment {
-    /// The exact x at the centre. NaN if the series is not accurate enough in this segment: unlike
+    /// The exact x at the center. NaN if the series is not accurate enough in this segment: unlike
     /// an `Option`, that needs neither space nor a branch in each draw.
     x: f64,
     /// The width of the segment in units of e.

@@ -89,7 +89,7 @@ impl Bundle<'_> {
             manifest["inputs"] = json!(self.inputs);
         }
         if results.checks().next().is_some() {
-            manifest["goals"] = cases_by_status(results);
+            manifest["thresholds"] = cases_by_status(results);
         }
         manifest
     }

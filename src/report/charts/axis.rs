@@ -105,7 +105,7 @@ impl Axis {
     }
 
     /// Linear from zero, unless the values span more than two decades. Shares are always linear:
-    /// what matters about them is how far they are from 100 %.
+    /// what matters about them is how far they are from 100%.
     pub(super) fn for_values(quantity: Quantity, values: &[f64], max_steps: u32) -> Axis {
         let low = values.iter().copied().fold(f64::INFINITY, f64::min);
         let high = values.iter().copied().fold(0.0, f64::max);

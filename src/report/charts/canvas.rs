@@ -201,7 +201,7 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(())
     }
 
-    /// Draws the limit of a goal on the vertical axis, and tints the values that miss it.
+    /// Draws the limit of a threshold on the vertical axis, and tints the values that miss it.
     pub(super) fn horizontal_limit(&mut self, panel: &mut Panel<B>, limit: &Limit) -> Drawn<B> {
         let x = panel.x_range();
         let y = panel.y_range();

@@ -1,4 +1,4 @@
-//! A figure over the values of a setting, with the limit of its goal and the answer.
+//! A figure over the values of a setting, with the limit of its threshold and the answer.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -40,7 +40,7 @@ pub(crate) struct SettingPoint {
     /// Such as `60 s`.
     pub(crate) name: String,
     pub(crate) value: Value,
-    /// Whether the value misses its goal.
+    /// Whether the value misses its threshold.
     pub(crate) misses: bool,
     /// Whether the answer recommends this value of the setting.
     pub(crate) is_chosen: bool,

@@ -62,7 +62,7 @@ pub enum Tone {
     Old,
     /// Blue: the new value, or a fresh read.
     New,
-    /// Magenta: a failed operation, a lost write, or a missed goal.
+    /// Magenta: a failed operation, a lost write, or a missed threshold.
     Failed,
     /// Gray: times, loads and costs.
     #[default]

@@ -34,17 +34,17 @@ pub struct Value {
     pub bounds: Option<(f64, f64)>,
 }
 
-/// The limit of a goal.
+/// The limit of a threshold.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Limit {
     pub(crate) at: f64,
     /// Whether values must stay above it. Otherwise they must stay below.
     pub(crate) is_minimum: bool,
-    /// Such as `goal < 400 ms`.
+    /// Such as `threshold < 400 ms`.
     pub(crate) label: String,
 }
 
-/// A point of a curve, with the 95 % interval of its height.
+/// A point of a curve, with the 95% interval of its height.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Sample {
     pub(crate) x: f64,

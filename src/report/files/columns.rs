@@ -78,11 +78,11 @@ const UNIT: Columns = &column(
 );
 const CI_LO: Columns = &column(
     "ci_lo",
-    "Lower end of the 95 % confidence interval; empty if there is none",
+    "Lower end of the 95% confidence interval; empty if there is none",
 );
 const CI_HI: Columns = &column(
     "ci_hi",
-    "Upper end of the 95 % confidence interval; empty if there is none",
+    "Upper end of the 95% confidence interval; empty if there is none",
 );
 const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
 const N: Columns = &column(
@@ -100,7 +100,7 @@ const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
-        about: "One row per estimate: each metric of the answer, and many more.",
+        about: "One row per estimate, for all metrics.",
         groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE, AXES],
     },
     TableFile {
@@ -110,22 +110,18 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "latency.csv",
-        about: "How long operations take: the cumulative distribution of latency.",
+        about: "The cumulative distribution of latency.",
         groups: &[
             PLACE,
             OP,
-            &column("share", "Share of the answered operations, 0 to 1"),
-            &column(
-                "latency_s",
-                "Latency in seconds within which that share is answered",
-            ),
+            &column("share", "Share of successful operations, 0 to 1"),
+            &column("latency_s", "Latency in seconds at that percentile"),
             SAMPLE,
         ],
     },
     TableFile {
         name: "staleness.csv",
-        about: "How old the values are that reads return: the cumulative distribution of \
-                staleness.",
+        about: "The cumulative distribution of staleness at read time.",
         groups: &[
             PLACE,
             &column(
@@ -220,17 +216,16 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "goals.csv",
-        about: "One row per goal and case, and one for the objective of each case. Of several \
-                namespaces or locations, a row has the worst. Written for scenarios with \
+        name: "thresholds.csv",
+        about: "One row per threshold and case, and one for the objective of each case. With several namespaces or locations, the row has the worst value. Written for scenarios with \
                 `require`, `minimize` or `maximize`.",
         groups: &[
             SCENARIO,
             CASE,
-            &column("goal", "The goal or the objective as written"),
+            &column("threshold", "The threshold or the objective as written"),
             &column(
                 "kind",
-                "`require`, `default` (a goal that edgelag adds), `minimize` or `maximize`",
+                "`require`, `default` (a threshold that edgelag adds), `minimize` or `maximize`",
             ),
             &column("metric", "Name of the metric, see [Metrics](metrics.md)"),
             NAMESPACE,
@@ -247,7 +242,7 @@ pub static TABLES: &[TableFile] = &[
             &column("limit", "Limit of the metric, in the unit of the value"),
             &column(
                 "status",
-                "`pass`, `fail` or `inconclusive`; in the row of the objective, for all goals of the case",
+                "`pass`, `fail` or `inconclusive`; for an objective, the outcome of the whole case",
             ),
             &column(
                 "reason",
@@ -305,7 +300,7 @@ pub static TABLES: &[TableFile] = &[
             &column("sentence", "The sentence, or the name of the fix"),
             &column(
                 "outcome",
-                "Whether the fix passes the thresholds, as in `goals.csv`; empty without any",
+                "Whether the fix passes the thresholds, as in `thresholds.csv`; empty without any",
             ),
             &column("settings", "The fix, as options for the command line"),
         ],

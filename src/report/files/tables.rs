@@ -5,14 +5,14 @@ use edgelag_experiment::Row;
 
 use super::csv_table::CsvTable;
 use super::line::Line;
-use super::{curves, faults, goals, sweep};
+use super::{curves, faults, sweep, thresholds};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
 /// In the order in which they are listed.
 const WRITERS: [fn(&Report) -> CsvTable; 11] = [
     summary,
-    goals::table,
+    thresholds::table,
     comparison,
     trials,
     curves::latency,

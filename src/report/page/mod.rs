@@ -29,7 +29,7 @@ use prose::{heading, with_code};
 /// The file name of the page.
 pub const PAGE: &str = "report.html";
 
-/// The colours and general styles, which the playground also uses.
+/// The colors and general styles, which the playground also uses.
 pub const THEME: &str = include_str!("theme.css");
 
 const STYLE: &str = include_str!("style.css");

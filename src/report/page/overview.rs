@@ -11,7 +11,7 @@ use crate::charts::values::Value;
 use crate::summary::illustration::Illustrations;
 use crate::summary::illustration::single_run::{RequestPath, Stop, Tile};
 use crate::summary::{Fact, unbroken};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 
 /// The lines of the summary, in the words of the terminal.
 pub(super) fn summary_lines(lines: &[String]) -> Markup {
@@ -49,7 +49,7 @@ pub(super) fn setup(facts: &[Fact], notes: &[String]) -> Markup {
                 }
                 @for note in notes {
                     dt { "Note" }
-                    dd { (with_code(&capitalised(note))) }
+                    dd { (with_code(&capitalized(note))) }
                 }
             }
         }

@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
 use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow, unbroken};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::grid::Grid;
 
 /// About as many characters of values fit the width of a phone.
@@ -36,10 +36,13 @@ pub(super) fn blocks(tables: &[Table]) -> Vec<Table> {
 
 pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
     let is_of_cases = table.has_cases_as_rows;
-    let has_goals = table.columns.iter().any(|column| !column.goal.is_empty());
+    let has_thresholds = table
+        .columns
+        .iter()
+        .any(|column| !column.threshold.is_empty());
 
     html! {
-        table .cases[is_of_cases] .figures[!is_of_cases] .has-goals[has_goals]
+        table .cases[is_of_cases] .figures[!is_of_cases] .has-thresholds[has_thresholds]
             .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
             @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
@@ -76,7 +79,7 @@ fn periods(columns: &[TableColumn]) -> Markup {
             tr .periods {
                 td {}
                 @for group in columns.chunk_by(|a, b| a.period == b.period) {
-                    th colspan=(group.len()) { span { (capitalised(&group[0].period)) } }
+                    th colspan=(group.len()) { span { (capitalized(&group[0].period)) } }
                 }
             }
         }
@@ -101,7 +104,7 @@ fn headings(table: &Table) -> Markup {
                 th scope="col" .words[column.is_text] {
                     (text(column))
                     @if !column.period.is_empty() { small .period { (column.period) } }
-                    @if !column.goal.is_empty() { small { (unbroken(&column.goal)) } }
+                    @if !column.threshold.is_empty() { small { (unbroken(&column.threshold)) } }
                 }
             }
         }

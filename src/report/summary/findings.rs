@@ -11,7 +11,7 @@ use edgelag_model::case::{Better, Figure, Selection, Unit};
 use super::DecidedRun;
 use super::sheet::{Axis, Role, Series, Sheet};
 use super::text::{list, list_with};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
 /// A line lists different values in up to this many characters, or else the best and the worst.
@@ -149,7 +149,7 @@ fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
         let p50 = &run.candidate(0).value(of_median).ok()?;
         Some(format!(
             "{}{}: p50 {}, p99 {}",
-            capitalised(&median.label_without_stat()),
+            capitalized(&median.label_without_stat()),
             run.qualifiers(&series.selection, None),
             run.value_text(median, p50),
             run.value_text(tail, p99)
@@ -244,7 +244,7 @@ fn statements(run: &DecidedRun, all: Vec<(&Sheet, &Series)>) -> Vec<String> {
     if let Some(ends) = run.names.ends()
         && !trends.is_empty()
     {
-        lines.insert(0, format!("{}: {}", capitalised(&ends), trends.join(", ")));
+        lines.insert(0, format!("{}: {}", capitalized(&ends), trends.join(", ")));
     }
     lines.into_iter().unique().collect()
 }
@@ -316,7 +316,7 @@ pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Str
         _ => change(run, sheet, series, &ranked)
             .unwrap_or_else(|| tiers(run, sheet, series, &ranked)),
     };
-    format!("{}: {rest}", capitalised(&title))
+    format!("{}: {rest}", capitalized(&title))
 }
 
 /// Such as `0.45/s → 0.016/s with shared (28× lower)`: from the first of two cases to the other, or

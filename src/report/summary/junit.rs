@@ -1,4 +1,4 @@
-//! The goals as JUnit XML, which CI services show as tests.
+//! The thresholds as JUnit XML, which CI services show as tests.
 
 use maud::{Markup, PreEscaped, html};
 
@@ -18,9 +18,9 @@ struct Test {
 
 /// The document, with the whole summary as its output.
 ///
-/// It has a test for each goal of the cases that decide the outcome, so it fails exactly if the
-/// exit code does: a case that misses a goal is no failure if another one can be chosen. An
-/// undecided goal is an error, and so are missing trials.
+/// It has a test for each threshold of the cases that decide the outcome, so it fails exactly if
+/// the exit code does: a case that misses a threshold is no failure if another one can be chosen.
+/// An undecided threshold is an error, and so are missing trials.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;
     let mut tests = Vec::new();
@@ -69,7 +69,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
         testsuites name=(escape(name)) tests=(count) failures=(failures) errors=(errors) {
             "\n"
-            testsuite name="goals" tests=(count) failures=(failures) errors=(errors) {
+            testsuite name="thresholds" tests=(count) failures=(failures) errors=(errors) {
                 "\n"
                 @if let Some(notice) = &partial {
                     testcase classname=(escape(name)) name="all trials" {
@@ -101,7 +101,7 @@ fn decides_outcome(run: &DecidedRun, case: usize) -> bool {
 impl Test {
     fn from_check(run: &DecidedRun, case: usize, check: &Check) -> Test {
         let assessment = &run.candidate(case).assessment;
-        let goal = &check.goal;
+        let threshold = &check.threshold;
         let ruled_out = assessment
             .is_ruled_out()
             .then(|| obstacle(run, case))
@@ -111,8 +111,8 @@ impl Test {
             class: class(run.name, assessment),
             name: escape(&format!(
                 "{} ({})",
-                goal.text,
-                goal.selection.figure.label()
+                threshold.text,
+                threshold.selection.figure.label()
             )),
             status: assessment.status_of(check),
             message: ruled_out.unwrap_or_else(|| check_in_words(run, case, check)),

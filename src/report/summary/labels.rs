@@ -77,7 +77,8 @@ impl Incidents {
         names.cloned().map(Period::Incident).collect()
     }
 
-    /// Such as `during the fault`; `None` for the whole run. The usual period is the worst incident.
+    /// Such as `during the fault`; `None` for the whole run. The usual period is the worst
+    /// incident.
     pub(super) fn when(&self, period: &Period) -> Option<String> {
         let noun = self.noun;
         let all = match (self.names.len(), noun.contains(' ')) {
@@ -199,8 +200,8 @@ impl DecidedRun<'_> {
         value_text(figure, value, self.extra_digits(figure, value))
     }
 
-    /// [`DecidedRun::value_text`] for a place that has no room for the interval. It is marked if that
-    /// is very wide.
+    /// [`DecidedRun::value_text`] for a place that has no room for the interval. It is marked if
+    /// that is very wide.
     pub(super) fn text_without_interval(&self, figure: Figure, value: &FigureValue) -> String {
         let mark = if is_uncertain(figure, value) {
             UNCERTAIN
@@ -216,8 +217,12 @@ impl DecidedRun<'_> {
     }
 
     fn extra_digits(&self, figure: Figure, value: &FigureValue) -> u8 {
-        let goals = self.goals.iter().filter(|it| it.selection.figure == figure);
-        let digits = goals.map(|goal| digits_to_distinguish(figure, value.value(), goal.limit));
+        let thresholds = self
+            .thresholds
+            .iter()
+            .filter(|it| it.selection.figure == figure);
+        let digits = thresholds
+            .map(|threshold| digits_to_distinguish(figure, value.value(), threshold.limit));
         digits.max().unwrap_or(0)
     }
 

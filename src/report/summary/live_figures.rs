@@ -3,7 +3,7 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
-use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarise_overall};
+use edgelag_experiment::{CaseSummary, CaseTrials, Figures, summarize_overall};
 use edgelag_model::case::Figure;
 use edgelag_scenario::text::escape;
 
@@ -12,7 +12,7 @@ use crate::text::numbers::{interval, value_text};
 
 /// The table of all finished trials, in at most `lines` lines.
 pub fn live_figures(cases: &[CaseTrials], lines: usize) -> String {
-    let summary = summarise_overall(cases);
+    let summary = summarize_overall(cases);
     let started = cases.iter().filter(|case| !case.trials.is_empty());
     let count = summary.cases().len();
     let lines_per_case = (lines / count.max(1)).max(1);

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use super::{Fact, RunSummary, Table, TableCell, TableColumn};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::grid::escape_markdown;
 
 impl RunSummary {
@@ -16,7 +16,7 @@ impl RunSummary {
 
         let mut facts = Vec::new();
         for Fact { label, text } in &self.setup {
-            let text = escape_markdown(&capitalised(text));
+            let text = escape_markdown(&capitalized(text));
             facts.push(format!("- **{}:** {text}", escape_markdown(label)));
         }
         for note in notes {

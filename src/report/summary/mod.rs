@@ -23,7 +23,7 @@ mod verdict;
 use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::{Candidate, Decision, Results};
-use edgelag_model::case::{Case, Goal};
+use edgelag_model::case::{Case, Threshold};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
@@ -77,8 +77,8 @@ pub(crate) struct DecidedRun<'a> {
     decision: &'a Decision<'a>,
     /// Whether trials are missing.
     is_partial: bool,
-    /// See [`Decision::goals`].
-    goals: Vec<&'a Goal>,
+    /// See [`Decision::thresholds`].
+    thresholds: Vec<&'a Threshold>,
     names: Names,
     incidents: Incidents,
 }
@@ -97,7 +97,7 @@ impl<'a> DecidedRun<'a> {
             results,
             decision,
             is_partial,
-            goals: decision.goals(),
+            thresholds: decision.thresholds(),
             names: Names::new(scenario, decision),
             incidents: Incidents::new(decision),
         }
@@ -120,7 +120,7 @@ impl<'a> DecidedRun<'a> {
     /// Whether the scenario has no objective, no thresholds, and no `show`.
     fn asks_nothing(&self) -> bool {
         let decision = self.decision;
-        decision.objective.is_none() && self.goals.is_empty() && decision.shown().is_empty()
+        decision.objective.is_none() && self.thresholds.is_empty() && decision.shown().is_empty()
     }
 
     fn placement_notice(&self) -> Option<String> {

@@ -8,7 +8,7 @@ use itertools::Itertools;
 use edgelag_base::NamespaceIx;
 use edgelag_experiment::{Assessment, FigureValue, Missing, Status, are_different, has_gap};
 use edgelag_model::case::{
-    Better, Case, Cities, Figure, Goal, Namespace, OpLabel, Period, Selection, Unit,
+    Better, Case, Cities, Figure, Namespace, OpLabel, Period, Selection, Threshold, Unit,
 };
 use edgelag_scenario::text::escape;
 
@@ -92,7 +92,7 @@ pub(super) struct Series<'a> {
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Role<'a> {
     Objective,
-    Threshold(&'a Goal),
+    Threshold(&'a Threshold),
     /// It is listed in `show`.
     Shown,
     /// The scenario asks for nothing.
@@ -390,12 +390,16 @@ impl Cell {
         } = &candidate.assessment;
 
         // A variant can lack the threshold of another one.
-        if let Role::Threshold(goal) = role
-            && let Some(position) = candidate.case().goals.iter().position(|it| it == goal)
+        if let Role::Threshold(threshold) = role
+            && let Some(position) = candidate
+                .case()
+                .thresholds
+                .iter()
+                .position(|it| it == threshold)
         {
             let check = &checks[position];
             return Cell {
-                selection: check.goal.selection.clone(),
+                selection: check.threshold.selection.clone(),
                 value: check.value.clone(),
                 status: Some(check.status),
             };
@@ -443,14 +447,14 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     if let Some(objective) = decision.objective
         && !(extent == Extent::WithTradeOffs
             && run
-                .goals
+                .thresholds
                 .iter()
                 .any(|it| it.selection == objective.selection))
     {
         metrics.push((objective.selection.clone(), Role::Objective));
     }
-    for &goal in &run.goals {
-        metrics.push((goal.selection.clone(), Role::Threshold(goal)));
+    for &threshold in &run.thresholds {
+        metrics.push((threshold.selection.clone(), Role::Threshold(threshold)));
     }
     for selection in decision.shown() {
         let parts = split(&cases, selection.clone());

@@ -33,7 +33,7 @@ pub struct TableColumn {
     pub(crate) period: String,
     /// What the user wants of its values, such as `< 5 s` or `minimize`; may be empty.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(crate) goal: String,
+    pub(crate) threshold: String,
     /// Whether it has words, and not values.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_text: bool,
@@ -191,14 +191,14 @@ impl TableColumn {
         }
     }
 
-    /// The heading with the period and the goal, for formats that have one row of headings.
+    /// The heading with the period and the threshold, for formats that have one row of headings.
     pub fn full_heading(&self) -> String {
         let mut text = self.heading.clone();
         if !self.period.is_empty() {
             text = format!("{text} {}", self.period);
         }
-        if !self.goal.is_empty() {
-            text = format!("{text} ({})", self.goal);
+        if !self.threshold.is_empty() {
+            text = format!("{text} ({})", self.threshold);
         }
         text
     }

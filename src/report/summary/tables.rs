@@ -10,7 +10,7 @@ use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
 use super::{DecidedRun, Extent};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::{UNCERTAIN, limit};
 
 /// Of more cases, a table lists only the best [`ROWS_IF_CUT`].
@@ -274,7 +274,7 @@ impl<'a> Layout<'a> {
 
         let phases = self.sheet.subjects.iter();
         let columns =
-            phases.map(|it| TableColumn::titled(capitalised(&it.name.replace(" the ", " "))));
+            phases.map(|it| TableColumn::titled(capitalized(&it.name.replace(" the ", " "))));
         Table::new(columns.collect(), rows.collect()).without_empty_columns()
     }
 
@@ -371,7 +371,7 @@ impl<'a> Layout<'a> {
                 .when(&series.selection, None)
                 .unwrap_or_default()
                 .replace(" the ", " "),
-            goal: self.requirement(series),
+            threshold: self.requirement(series),
             ..TableColumn::titled(
                 self.heading(series.figure(), &self.run.label(&series.selection, None)),
             )
@@ -379,7 +379,7 @@ impl<'a> Layout<'a> {
     }
 
     fn heading(&self, figure: Figure, label: &str) -> String {
-        let mut heading = capitalised(label);
+        let mut heading = capitalized(label);
         if self.has_errors && figure.main_measure().metric == MetricName::Latency {
             heading.push(FOOTNOTE);
         }
@@ -389,7 +389,7 @@ impl<'a> Layout<'a> {
     /// Such as `< 5 s` or `minimize`; may be empty.
     fn requirement(&self, series: &Series) -> String {
         match (series.role, self.run.decision.objective) {
-            (Role::Threshold(goal), _) => limit(goal),
+            (Role::Threshold(threshold), _) => limit(threshold),
             (Role::Objective, Some(objective)) => objective.sense().to_owned(),
             _ => String::new(),
         }

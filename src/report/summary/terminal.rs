@@ -123,7 +123,7 @@ impl Table {
         let options = textwrap::Options::new(widest.unwrap_or(0).max(MIN_HEADING_WIDTH))
             .break_words(false)
             .word_splitter(textwrap::WordSplitter::NoHyphenation);
-        let parts = [&column.heading, &column.period, &column.goal];
+        let parts = [&column.heading, &column.period, &column.threshold];
         let lines = parts
             .into_iter()
             .filter(|part| !part.is_empty())

@@ -22,7 +22,7 @@ pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
         (Some(solutions), _) => of_search(run, solutions),
         _ if run.is_single() => of_single_case(run),
         (None, Some(objective)) if !decision.chosen.is_empty() => of_objective(run, objective),
-        _ if !run.goals.is_empty() || decision.objective.is_some() => of_thresholds(run),
+        _ if !run.thresholds.is_empty() || decision.objective.is_some() => of_thresholds(run),
         _ => obstacles(run),
     }
 }
@@ -125,7 +125,7 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         "Highest"
     };
     let condition = match decision.outcome {
-        _ if run.goals.is_empty() => "",
+        _ if run.thresholds.is_empty() => "",
         Some(Status::Pass) => " that passes",
         _ => " known to pass",
     };
@@ -359,10 +359,10 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
 /// The deciding value with its interval and its limit; the main cause of a failure, or what can
 /// decide an inconclusive check.
 pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> String {
-    let selection = &check.goal.selection;
+    let selection = &check.threshold.selection;
     let figure = selection.figure;
     let title = run.title(selection, check.value.as_ref().ok());
-    let must = format!("must be {}", limit(&check.goal));
+    let must = format!("must be {}", limit(&check.threshold));
 
     let value = match &check.value {
         Ok(value) => value,

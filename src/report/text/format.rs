@@ -73,13 +73,13 @@ pub fn seconds(value: f64) -> String {
     }
 }
 
-/// A share in percent with three digits; just below 100 %, with two digits of the difference.
+/// A share in percent with three digits; just below 100%, with two digits of the difference.
 pub(crate) fn percent(share: f64) -> String {
     if share > 0.999 && share < 1.0 {
         let decimals = 1 - decimal_exponent((1.0 - share) * 100.0);
-        return format!("{} %", format_trimmed(share * 100.0, decimals as usize));
+        return format!("{}%", format_trimmed(share * 100.0, decimals as usize));
     }
-    format!("{} %", short(share * 100.0))
+    format!("{}%", short(share * 100.0))
 }
 
 /// A difference of shares in percentage points with three digits.
@@ -225,8 +225,8 @@ fn margin(distance: f64, value: f64) -> f64 {
     }
 }
 
-/// A lower bound just below 1, rounded down to one digit of its distance from 1: 99.9916 % becomes
-/// 99.991 %.
+/// A lower bound just below 1, rounded down to one digit of its distance from 1: 99.9916% becomes
+/// 99.991%.
 fn round_down_below_one(bound: f64) -> f64 {
     /// Keeps a distance that already has one digit from being rounded up by its binary error.
     const SLACK: f64 = 1e-6;
@@ -243,17 +243,15 @@ fn round_down_below_one(bound: f64) -> f64 {
 
 /// Writes a unit that both quantities have only once: `12 ± 1 ms`, but `1.2 s ± 30 ms`.
 fn plus_minus(value: &str, margin: &str) -> String {
-    if let Some((number, unit)) = value.rsplit_once(' ')
-        && let Some((_, unit_of_margin)) = margin.rsplit_once(' ')
-        && unit == unit_of_margin
-    {
-        return format!("{number} ± {margin}");
-    }
-    format!("{value} ± {margin}")
+    let unit = margin
+        .rfind([' ', '%'])
+        .map_or("", |start| &margin[start..]);
+    let number = value.strip_suffix(unit).unwrap_or(value);
+    format!("{number} ± {margin}")
 }
 
 /// The text with a capital first letter.
-pub fn capitalised(text: &str) -> String {
+pub fn capitalized(text: &str) -> String {
     let mut characters = text.chars();
     match characters.next() {
         Some(first) => first.to_uppercase().chain(characters).collect(),
@@ -274,7 +272,7 @@ mod tests {
             [7_199.0, 7_200.0, 172_800.0].map(seconds),
             ["120 min", "2 h", "2 days"]
         );
-        assert_eq!(percent(0.12345), "12.3 %");
+        assert_eq!(percent(0.12345), "12.3%");
         assert_eq!(
             [0.0, 0.5, 12.345, 999.7, 2_592_000.0, -151_609.3].map(dollars),
             [
@@ -298,7 +296,7 @@ mod tests {
             formatter(MetricUnit::PerSecond, Stat::Rate)(21.825),
             "21.8 /s"
         );
-        assert_eq!(percent(0.99999), "99.999 %");
+        assert_eq!(percent(0.99999), "99.999%");
         assert_eq!(csv_number(0.1 + 0.2), "0.3");
         assert_eq!(csv_number(1.0), "1");
         assert_eq!(csv_number_short(123_456.789), "123457");

@@ -1,7 +1,7 @@
 //! Values as text: few digits, each in its natural unit.
 
 use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
-use edgelag_model::case::{Figure, Goal, Operator, Unit};
+use edgelag_model::case::{Figure, Operator, Threshold, Unit};
 use edgelag_stats::Estimate;
 
 /// Stands before a time of which only a lower bound is known.
@@ -132,11 +132,11 @@ pub(crate) fn range(low: &str, high: &str) -> String {
     }
 }
 
-/// The limit of a goal, such as `< 5 s`.
-pub fn limit(goal: &Goal) -> String {
-    let unit = goal.selection.figure.unit();
-    let limit = with_unit(Rounded::new(unit, goal.limit, MAX_EXTRA_DIGITS), unit);
-    match goal.operator {
+/// The limit of a threshold, such as `< 5 s`.
+pub fn limit(threshold: &Threshold) -> String {
+    let unit = threshold.selection.figure.unit();
+    let limit = with_unit(Rounded::new(unit, threshold.limit, MAX_EXTRA_DIGITS), unit);
+    match threshold.operator {
         Operator::Equal => limit,
         Operator::Less => format!("< {limit}"),
         Operator::LessOrEqual => format!("≤ {limit}"),

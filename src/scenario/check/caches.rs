@@ -53,17 +53,17 @@ fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let Some(purge) = &rules.purge else { return };
     if purge.by == PurgeBy::Tags(0) {
         let message = "`purge` distributes keys over 0 tags; at least 1 is needed";
-        errors.push(Diagnostic::unlabelled(message, tier.span()));
+        errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
     if purge.lease && !rules.coalesce {
         let message = "`purge.lease` needs `coalesce`: it allows one fetch of a key at a time";
-        errors.push(Diagnostic::unlabelled(message, tier.span()));
+        errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
 }
 
 fn sub_caches_error(count: u16, place: SourceRange) -> Diagnostic {
     let message = format!("`sub_caches` is {count}; it must be from 1 to {MAX_SUB_CACHES}");
-    Diagnostic::unlabelled(message, place)
+    Diagnostic::unlabeled(message, place)
 }
 
 /// Checks `sliding_ttl` and `refresh_every`.
@@ -93,7 +93,7 @@ fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
 /// Reports keys that belong to another tier.
 fn check_keys_of_tier(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let rules = table.get_ref();
-    let mut report = |message: &str, place| errors.push(Diagnostic::unlabelled(message, place));
+    let mut report = |message: &str, place| errors.push(Diagnostic::unlabeled(message, place));
 
     if tier == Tier::Upper {
         if rules.write_through.as_f64() > 0.0 {

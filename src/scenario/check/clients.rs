@@ -37,7 +37,7 @@ pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnost
 pub(super) fn check_timeout(timeout: &Spanned<Duration>, errors: &mut Vec<Diagnostic>) {
     if *timeout.get_ref() == Duration::ZERO {
         let message = "`timeout` must be longer than 0s";
-        errors.push(Diagnostic::unlabelled(message, timeout.span()));
+        errors.push(Diagnostic::unlabeled(message, timeout.span()));
     }
 }
 
@@ -85,7 +85,7 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
         } else {
             "`hedge` applies to reads, but these clients have no reads in their mix"
         };
-        errors.push(Diagnostic::unlabelled(message, hedge.span()));
+        errors.push(Diagnostic::unlabeled(message, hedge.span()));
     }
 }
 
@@ -171,7 +171,7 @@ pub(super) fn check_retry_count(rule: &Retries, place: SourceRange, errors: &mut
             "`retries` is {count}; it must be from 0 to {}",
             Retries::MAX
         );
-        errors.push(Diagnostic::unlabelled(message, place));
+        errors.push(Diagnostic::unlabeled(message, place));
     }
 }
 

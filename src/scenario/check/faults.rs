@@ -19,7 +19,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     let count = case.faults.len();
     if count > MAX_FAULTS {
         let message = format!("{count} faults exceed the limit of {MAX_FAULTS}");
-        errors.push(Diagnostic::unlabelled(message, NO_PLACE));
+        errors.push(Diagnostic::unlabeled(message, NO_PLACE));
         return;
     }
 

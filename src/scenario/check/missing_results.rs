@@ -1,5 +1,5 @@
-//! Finds goals that cannot have a result, because the case lacks the feature that their metric
-//! measures. An example is a goal on `hit_ratio` in a case without caches.
+//! Finds thresholds that cannot have a result, because the case lacks the feature that their metric
+//! measures. An example is a threshold on `hit_ratio` in a case without caches.
 
 use indexmap::IndexMap;
 
@@ -11,9 +11,9 @@ use edgelag_model::case::{
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
-/// The cases that have a goal with the same text.
+/// The cases that have a threshold with the same text.
 #[derive(Default)]
-struct CasesWithGoal<'c> {
+struct CasesWithThreshold<'c> {
     count: usize,
     without_result: Vec<MissingResult<'c>>,
 }
@@ -23,32 +23,35 @@ struct MissingResult<'c> {
     reason: String,
 }
 
-/// A warning for each goal without a result in some case.
-pub(crate) fn goals_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_by_goal: IndexMap<(&str, Figure), CasesWithGoal> = IndexMap::new();
+/// A warning for each threshold without a result in some case.
+pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
+    let mut cases_by_threshold: IndexMap<(&str, Figure), CasesWithThreshold> = IndexMap::new();
     for case in cases {
-        for goal in &case.goals {
-            let cases = cases_by_goal
-                .entry((&goal.text, goal.selection.figure))
+        for threshold in &case.thresholds {
+            let cases = cases_by_threshold
+                .entry((&threshold.text, threshold.selection.figure))
                 .or_default();
             cases.count += 1;
-            if let Some(reason) = why_no_value(case, &goal.selection) {
+            if let Some(reason) = why_no_value(case, &threshold.selection) {
                 cases.without_result.push(MissingResult { case, reason });
             }
         }
     }
 
     let mut warnings = Vec::new();
-    for ((goal, _), cases) in cases_by_goal {
+    for ((threshold, _), cases) in cases_by_threshold {
         let Some(MissingResult { case, reason }) = cases.without_result.first() else {
             continue;
         };
         let missing = cases.without_result.len();
         if missing == cases.count {
-            warnings.push(format!("the goal `{goal}` has no result: {reason}"));
+            warnings.push(format!(
+                "the threshold `{threshold}` has no result: {reason}"
+            ));
         } else {
             warnings.push(format!(
-                "the goal `{goal}` has no result in {missing} of {} cases, such as {}: {reason}",
+                "the threshold `{threshold}` has no result in {missing} of {} cases, such \
+                 as {}: {reason}",
                 cases.count, case.label
             ));
         }

@@ -41,7 +41,7 @@ pub(crate) fn check_table_names<'a>(
             let message = format!(
                 "two names differ only in upper and lower case; the other one is `{similar}`"
             );
-            errors.push(Diagnostic::unlabelled(message, name.span()));
+            errors.push(Diagnostic::unlabeled(message, name.span()));
         }
     }
 }

@@ -23,7 +23,7 @@ pub(crate) fn check_namespace(
     if let Some(quota) = &spec.quota
         && let Some(problem) = quota.get_ref().problem()
     {
-        errors.push(Diagnostic::unlabelled(problem, quota.span()));
+        errors.push(Diagnostic::unlabeled(problem, quota.span()));
     }
 
     // The token is part of the store, so it need only fit the policy if some clients carry it.
@@ -63,9 +63,9 @@ pub(crate) fn check_namespace(
 fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
     if !policy.resends_missed() {
         let message = "`catch_up` has no effect, because this policy does not resend missed writes";
-        errors.push(Diagnostic::unlabelled(message, catch_up.span()));
+        errors.push(Diagnostic::unlabeled(message, catch_up.span()));
     } else if let Some(problem) = catch_up.get_ref().problem() {
-        errors.push(Diagnostic::unlabelled(problem, catch_up.span()));
+        errors.push(Diagnostic::unlabeled(problem, catch_up.span()));
     }
 }
 

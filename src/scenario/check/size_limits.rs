@@ -23,7 +23,7 @@ fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diag
         _ => return,
     };
     if let Some(message) = too_many_entries(entries, path) {
-        errors.push(Diagnostic::unlabelled(message, node.place.clone()));
+        errors.push(Diagnostic::unlabeled(message, node.place.clone()));
         return;
     }
 
@@ -117,7 +117,7 @@ pub(crate) fn check_location_pairs(
             "{serving} replicas and upper caches with {locations} locations make {pairs} pairs; \
              the limit is {PAIRS}"
         );
-        return Err(Diagnostic::unlabelled(
+        return Err(Diagnostic::unlabeled(
             message,
             first_namespace.replicas.span(),
         ));

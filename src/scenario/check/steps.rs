@@ -320,7 +320,7 @@ fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Di
     let fallback = written.fallback.as_ref()?;
     let namespace = &case.namespaces[step.namespace];
     if step.kind != OpKind::Read {
-        return Some(Diagnostic::unlabelled(
+        return Some(Diagnostic::unlabeled(
             "only a read can have a `fallback`",
             fallback.span(),
         ));
@@ -341,7 +341,7 @@ fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Di
 }
 
 fn key_count(case: &Case, step: &FlowStep) -> usize {
-    case.namespaces[step.namespace].catalogue.count()
+    case.namespaces[step.namespace].catalog.count()
 }
 
 /// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".

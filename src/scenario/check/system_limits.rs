@@ -41,8 +41,8 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
         exceeded.push(ExceededLimit { key, text, source });
     };
 
-    let keys = namespace.catalogue.count();
-    let data = Bytes::new((keys as f64 * namespace.catalogue.mean_size()) as u64);
+    let keys = namespace.catalog.count();
+    let data = Bytes::new((keys as f64 * namespace.catalog.mean_size()) as u64);
     if let Some(limit) = limits.data
         && data > limit
     {
@@ -54,7 +54,7 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
         );
     }
 
-    let largest_value = namespace.catalogue.largest_size();
+    let largest_value = namespace.catalog.largest_size();
     if let Some(limit) = limits.value
         && largest_value > limit
     {
@@ -133,7 +133,7 @@ fn expiry_below(clients: &Population, minimum: Duration) -> Option<String> {
 
     let share = expires.share_below(minimum);
     let percent = 100.0 * share;
-    (share >= NOTABLE_SHARE).then(|| format!("too short an expiry in {percent:.0} % of the writes"))
+    (share >= NOTABLE_SHARE).then(|| format!("too short an expiry in {percent:.0}% of the writes"))
 }
 
 /// A TTL of zero stands for reads that bypass the caches, which a service may offer whatever its

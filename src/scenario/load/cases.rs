@@ -186,7 +186,7 @@ impl ResolvedCases {
                 return Ok(None);
             };
             let message = format!("there is no `{}` to search for", search.setting);
-            return Err(Diagnostic::unlabelled(
+            return Err(Diagnostic::unlabeled(
                 message,
                 document.place_of(search.key()),
             ));
@@ -564,7 +564,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 
     let message =
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
-    let error = Diagnostic::unlabelled(message, document.place_of("duration"));
+    let error = Diagnostic::unlabeled(message, document.place_of("duration"));
     let largest = &cases[position_of_largest(cases)];
     Err(explain_size(error, largest, document)
         .with_help(

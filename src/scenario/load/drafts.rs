@@ -331,8 +331,8 @@ impl<'s> Layers<'s> {
         };
         let variation = apply_flags(&flagged, systems, document)?;
         let axes = &variation.axes;
-        if let Some(goals) = &self.flags.goals {
-            add_goals(goals, document)?;
+        if let Some(thresholds) = &self.flags.thresholds {
+            add_thresholds(thresholds, document)?;
         }
         remove_system_keys(document);
         check_counts(document)?;
@@ -361,8 +361,8 @@ impl<'s> Layers<'s> {
     }
 }
 
-/// Appends the goals of `--require` that the scenario does not have yet.
-fn add_goals(goals: &Node, document: &mut Document) -> Result<(), Diagnostics> {
+/// Appends the thresholds of `--require` that the scenario does not have yet.
+fn add_thresholds(thresholds: &Node, document: &mut Document) -> Result<(), Diagnostics> {
     let own = document.get("require").filter(|own| !own.is_off());
     let mut all = match own.map(Node::as_array) {
         None => Vec::new(),
@@ -372,19 +372,19 @@ fn add_goals(goals: &Node, document: &mut Document) -> Result<(), Diagnostics> {
     };
 
     let own_count = all.len();
-    for goal in goals.as_array().unwrap_or_default() {
+    for threshold in thresholds.as_array().unwrap_or_default() {
         if !all[..own_count]
             .iter()
-            .any(|own| own.as_str() == goal.as_str())
+            .any(|own| own.as_str() == threshold.as_str())
         {
-            all.push(goal.clone());
+            all.push(threshold.clone());
         }
     }
     let all = Node {
-        place: goals.place.clone(),
+        place: thresholds.place.clone(),
         value: Value::Array(all),
     };
-    document.set_value("require", &goals.place, all)
+    document.set_value("require", &thresholds.place, all)
 }
 
 /// Names the values of an axis of systems, unless the user has.
@@ -401,7 +401,7 @@ fn name_systems(axis: &mut Axis) -> Result<(), Diagnostic> {
         check_name(name)
             .map_err(|problem| Diagnostic::from_problem(problem, value.place.clone()))?;
         if axis.value_names[..index].contains(name) {
-            return Err(Diagnostic::unlabelled(
+            return Err(Diagnostic::unlabeled(
                 format!("`{name}` is listed twice"),
                 value.place.clone(),
             ));

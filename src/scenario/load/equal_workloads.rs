@@ -50,7 +50,7 @@ fn different_workloads_error(
         Some(value) => value.place.clone(),
         None => variant.document.place_of("client"),
     };
-    let mut error = Diagnostic::unlabelled(message, place);
+    let mut error = Diagnostic::unlabeled(message, place);
 
     for path in differences.iter().take(MAX_LISTED) {
         let in_variant = describe_value(variant, path);

@@ -49,7 +49,7 @@ pub(super) fn check_switched_off_name(edit: &Edit, root: &Node) -> Result<(), Di
     }
 
     let message = format!("the scenario has no {} `{}`", section.key, name.key);
-    let error = Diagnostic::unlabelled(message, name.place.clone());
+    let error = Diagnostic::unlabeled(message, name.place.clone());
     if known.is_empty() {
         return Err(error);
     }

@@ -102,7 +102,7 @@ fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagno
         let Some(name) = item.as_str().filter(|name| !is_group(name, document)) else {
             let help = "name cities or cloud regions, such as FRA,aws:us-east-1";
             return Err(Diagnostic::new_with_help(
-                "expected one place",
+                "expected one location",
                 written_at,
                 help,
             ));
@@ -111,7 +111,7 @@ fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagno
             |place: &Place| canonical_name(&place.name, document) == canonical_name(name, document);
         if places.iter().any(is_same) {
             let message = format!("`{name}` is listed twice");
-            return Err(Diagnostic::unlabelled(message, written_at));
+            return Err(Diagnostic::unlabeled(message, written_at));
         }
         let name = name.to_owned();
         places.push(Place { name, written_at });
@@ -166,7 +166,7 @@ impl Mover<'_> {
         if old.is_empty() {
             self.remark(
                 namespace,
-                "cannot be moved: its replicas are not listed by place",
+                "cannot be moved: its replicas are not listed by location",
             );
             return Ok(Successors::new());
         }
@@ -324,7 +324,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Service times and the delays of single links belong to the replicas for which they are given.
+    /// Service times and the delays of single links belong to the replicas for which they are
+    /// given.
     fn move_sites_and_links(&mut self, successors: &Successors) -> Result<(), Diagnostics> {
         for site in quoted_keys(self.document, "site") {
             let path = format!("site.{site}.at");

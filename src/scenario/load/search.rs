@@ -15,7 +15,7 @@ use super::quantity::{BaseQuantity, Scale};
 use super::shape::Shape;
 use super::short_keys::{full_paths, has_key};
 use super::sweep::Axis;
-use crate::resolve::goals::is_metric;
+use crate::resolve::thresholds::is_metric;
 use crate::text::{
     Diagnostic, Diagnostics, Document, KeyPath, Node, SourceRange, Value, dotted, parse_quoted_path,
 };

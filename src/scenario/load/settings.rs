@@ -22,8 +22,8 @@ pub struct Setting {
 /// How the text of a setting is read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum SettingKind {
-    /// `require=[…]`, which adds to the goals of the scenario.
-    Goals,
+    /// `require=[…]`, which adds to the thresholds of the scenario.
+    Thresholds,
     /// `key=value`.
     Value,
     /// `key=value,value,…`: a case for each value.
@@ -51,11 +51,11 @@ impl Setting {
         Setting::new("--set", assignment)
     }
 
-    /// The goals of the option `--require`. They add to those of the scenario.
-    pub fn require(goals: &[String]) -> Setting {
+    /// The thresholds of the option `--require`. They add to those of the scenario.
+    pub fn require(thresholds: &[String]) -> Setting {
         Setting {
-            kind: SettingKind::Goals,
-            ..Setting::for_option("require", &toml::Value::from(goals.to_vec()))
+            kind: SettingKind::Thresholds,
+            ..Setting::for_option("require", &toml::Value::from(thresholds.to_vec()))
         }
     }
 
@@ -137,8 +137,8 @@ pub(super) struct Flags<'s> {
     pub(super) set: Patch,
     /// The keys that get one value per case.
     pub(super) vary: Vec<AxisSource>,
-    /// The list of goals that all cases get besides their own.
-    pub(super) goals: Option<Node>,
+    /// The list of thresholds that all cases get besides their own.
+    pub(super) thresholds: Option<Node>,
     /// The origin and the text of `--regions`.
     pub(super) regions: Option<(&'s str, &'s str)>,
     pub(super) shortlist: Shortlist,
@@ -162,10 +162,10 @@ impl<'s> Flags<'s> {
                         Err(more) => errors.extend(more),
                     }
                 }
-                SettingKind::Goals => {
+                SettingKind::Thresholds => {
                     let (key, value) = setting.split("require=[…]")?;
                     match document.parse_assignment(origin, key, value) {
-                        Ok((_, goals)) => flags.goals = Some(goals),
+                        Ok((_, thresholds)) => flags.thresholds = Some(thresholds),
                         Err(more) => errors.extend(more),
                     }
                 }
@@ -186,7 +186,7 @@ impl Setting {
     fn split(&self, form: &str) -> Result<(&str, &str), LoadError> {
         let text = &self.assignment;
         split_assignment(text).ok_or_else(|| {
-            let error = Diagnostic::unlabelled(format!("expected `{form}`"), 0..text.len());
+            let error = Diagnostic::unlabeled(format!("expected `{form}`"), 0..text.len());
             LoadError::in_text(&self.origin, text, error)
         })
     }

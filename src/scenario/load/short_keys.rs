@@ -195,7 +195,7 @@ fn are_one_setting(paths: &[KeyPath], root: &Node) -> bool {
 
 fn unknown_key_error(written: &[Segment], keys: &[Key], place: SourceRange) -> Diagnostic {
     let message = format!("the scenario has no key `{}`", dotted(written));
-    let error = Diagnostic::unlabelled(message, place);
+    let error = Diagnostic::unlabeled(message, place);
 
     let new_paths = paths_in_new_tables(written, keys);
     if !new_paths.is_empty() {

@@ -421,7 +421,7 @@ fn not_a_list(path: &str, place: &SourceRange) -> Diagnostic {
 }
 
 fn no_values(path: &str, place: &SourceRange) -> Diagnostic {
-    Diagnostic::unlabelled(format!("`{path}` has no values"), place.clone())
+    Diagnostic::unlabeled(format!("`{path}` has no values"), place.clone())
 }
 
 /// The values of the list at `place`. None may be repeated, because cases are identified by their

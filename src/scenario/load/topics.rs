@@ -106,7 +106,7 @@ impl Topic {
             Topic::AccessTime => "access time",
             Topic::CacheTime | Topic::ReadTime | Topic::WriteTime => "service times",
             Topic::Capacity => "server capacity",
-            Topic::Timeout => "time-out",
+            Topic::Timeout => "timeout",
             Topic::Quota => "rate limits",
             Topic::Limits => "limits",
             Topic::PriceList => "price list",

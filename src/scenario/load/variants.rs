@@ -79,7 +79,7 @@ fn check_variant_name<'a>(
         let message = format!(
             "the name of this variant differs from `{similar}` only in upper and lower case"
         );
-        errors.push(Diagnostic::unlabelled(message, variant.key_place.clone()));
+        errors.push(Diagnostic::unlabeled(message, variant.key_place.clone()));
     }
 }
 
@@ -92,7 +92,7 @@ fn read_patch(variant: &Entry) -> Result<Patch, Diagnostic> {
     };
     if entries.len() > MAX_EDITS {
         let message = format!("the variant `{name}` has more than {MAX_EDITS} keys");
-        return Err(Diagnostic::unlabelled(message, place));
+        return Err(Diagnostic::unlabeled(message, place));
     }
 
     let mut patch = Patch::default();

@@ -6,7 +6,7 @@ use itertools::Itertools;
 use edgelag_model::case::Case;
 
 use super::Scenario;
-use crate::check::missing_results::goals_without_results;
+use crate::check::missing_results::thresholds_without_results;
 use crate::check::system_limits::beyond_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
@@ -58,7 +58,7 @@ impl Scenario {
         for group in groups.by_subject.into_values() {
             warnings.push(group.into_text(self.cases.len()));
         }
-        warnings.extend(goals_without_results(&self.cases));
+        warnings.extend(thresholds_without_results(&self.cases));
         warnings.extend(limiting_upper_ttls(&self.cases, |case, namespace| {
             self.changes_only_edge_ttl(case, namespace)
         }));

@@ -82,7 +82,7 @@ pub(super) fn check_receiver_count(file: &ScenarioFile) -> Result<(), Diagnostic
     };
 
     let message = format!("namespaces with `source` exceed the limit of {RECEIVERS}");
-    Err(Diagnostic::unlabelled(message, source.span()))
+    Err(Diagnostic::unlabeled(message, source.span()))
 }
 
 /// Checks that [`rebuild_change_populations`] adds at most [`POPULATIONS`] to those of the clients.
@@ -105,7 +105,7 @@ pub(super) fn check_change_count(
                 "pairs of writing clients and a namespace that receives their changes exceed the \
                  limit of {POPULATIONS}"
             );
-            return Err(Diagnostic::unlabelled(message, written.span()));
+            return Err(Diagnostic::unlabeled(message, written.span()));
         }
     }
     Ok(())
@@ -165,8 +165,8 @@ fn check_same_keys(
     receiver_spec: &NamespaceSpec,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let count = receiver.catalogue.count();
-    let source_count = source.catalogue.count();
+    let count = receiver.catalog.count();
+    let source_count = source.catalog.count();
     if count != source_count {
         let message = format!(
             "`{}` has {count} keys, but its source `{}` has {source_count}",
@@ -182,9 +182,9 @@ fn check_same_keys(
 
     // If only some keys exist at the start, each namespace draws them at random. The two namespaces
     // would then start with different keys.
-    let existing = source.catalogue.existing();
+    let existing = source.catalog.existing();
     let is_all_or_none = existing == Probability::ZERO || existing == Probability::ONE;
-    if receiver.catalogue.existing() != existing || !is_all_or_none {
+    if receiver.catalog.existing() != existing || !is_all_or_none {
         errors.push(Diagnostic::new_with_help(
             "a namespace and its source must start with the same values",
             receiver_spec.keys.span(),

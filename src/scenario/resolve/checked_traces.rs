@@ -75,7 +75,7 @@ pub(super) struct TraceError {
 
 impl TraceError {
     pub(super) fn into_diagnostic(self, place: SourceRange) -> Diagnostic {
-        let mut diagnostic = Diagnostic::unlabelled(self.message, place);
+        let mut diagnostic = Diagnostic::unlabeled(self.message, place);
         diagnostic.help = self.help;
         diagnostic
     }

@@ -55,7 +55,7 @@ pub(super) fn resolve_clients<'f>(
         if location_count > CLIENT_LOCATIONS {
             let message =
                 format!("the locations of all clients exceed the limit of {CLIENT_LOCATIONS}");
-            errors.push(Diagnostic::unlabelled(message, name.span()));
+            errors.push(Diagnostic::unlabeled(message, name.span()));
             break;
         }
         clients.populations.extend(population);
@@ -223,7 +223,7 @@ pub(super) fn set_client_keys(
         let Some(namespace) = by_name.get(name) else {
             continue;
         };
-        let namespace_popularity = namespace.catalogue.popularity();
+        let namespace_popularity = namespace.catalog.popularity();
 
         if let Some(keys) = &spec.keys {
             match resolve_keys(*keys.get_ref(), "keys", namespace_popularity, spec, clients) {
@@ -272,7 +272,7 @@ pub(super) fn share_homes(
     }
 
     for (name, clients) in file.client.keys().zip(populations) {
-        let usual = namespaces[clients.namespace].catalogue.popularity();
+        let usual = namespaces[clients.namespace].catalog.popularity();
         let home = match homes.get(&origin(file, clients.namespace)) {
             Some(home) if clients.trace.is_none() => home,
             _ => continue,
@@ -316,9 +316,9 @@ pub(super) fn set_keys_of_steps(
         clients.write_keys.clone()
     };
 
-    let popularity = namespaces[first.namespace].catalogue.popularity();
+    let popularity = namespaces[first.namespace].catalog.popularity();
     for step in &flow.steps[1..] {
-        let usual = namespaces[step.namespace].catalogue.popularity();
+        let usual = namespaces[step.namespace].catalog.popularity();
         // With another number of keys for each item, the namespace gives the better estimate.
         if usual.count() != popularity.count() {
             continue;

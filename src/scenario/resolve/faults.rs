@@ -357,7 +357,7 @@ impl EffectResolver<'_, '_> {
             let name = self.locations.name(location);
             let message = format!("`{name}` has no clients, caches or replicas that could fail");
             self.errors
-                .push(Diagnostic::unlabelled(message, names.span()));
+                .push(Diagnostic::unlabeled(message, names.span()));
         }
         Vec::new()
     }
@@ -504,7 +504,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
         && lasting.get_ref().as_constant() == Some(Duration::ZERO)
     {
         let message = "`for` must be longer than 0s";
-        return Err(Diagnostic::unlabelled(message, lasting.span()));
+        return Err(Diagnostic::unlabeled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
         // The number of occurrences is checked once the duration is known.
@@ -574,13 +574,13 @@ fn check_rate(rate: &Spanned<Rate>, duration: Time) -> Result<(), Diagnostic> {
 
     if per_second == 0.0 {
         let message = "`rate` must be greater than 0";
-        return Err(Diagnostic::unlabelled(message, rate.span()));
+        return Err(Diagnostic::unlabeled(message, rate.span()));
     }
     if expected_count > limit {
         let message = format!(
             "the fault is expected {expected_count:.0} times in a trial; the limit is {limit}"
         );
-        return Err(Diagnostic::unlabelled(message, rate.span()));
+        return Err(Diagnostic::unlabeled(message, rate.span()));
     }
     Ok(())
 }

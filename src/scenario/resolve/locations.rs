@@ -280,7 +280,7 @@ impl<'a> LocationTable<'a> {
                 && !named_singly.insert(location)
             {
                 let message = format!("`{}` is listed twice", name.get_ref());
-                errors.push(Diagnostic::unlabelled(message, name.span()));
+                errors.push(Diagnostic::unlabeled(message, name.span()));
             }
             locations.extend(members);
         }
@@ -350,7 +350,7 @@ impl<'a> LocationTable<'a> {
         }
         if self.used.len() == LOCATIONS {
             let message = format!("the scenario uses more than {LOCATIONS} locations");
-            return Err(Diagnostic::unlabelled(message, place.clone()));
+            return Err(Diagnostic::unlabeled(message, place.clone()));
         }
 
         let index = LocationIx::from_position(self.used.len());
@@ -437,7 +437,7 @@ impl<'a> LocationTable<'a> {
         };
         if self.is_resolving_edges {
             let message = "the group `edges` cannot contain itself";
-            errors.push(Diagnostic::unlabelled(message, place.clone()));
+            errors.push(Diagnostic::unlabeled(message, place.clone()));
             return Vec::new();
         }
 
@@ -495,7 +495,7 @@ impl<'a> LocationTable<'a> {
         let areas = topology::metropolitan_areas();
         if !(1..=areas.len()).contains(&count) {
             let message = format!("`top` is {count}; it must be from 1 to {}", areas.len());
-            errors.push(Diagnostic::unlabelled(message, place.clone()));
+            errors.push(Diagnostic::unlabeled(message, place.clone()));
             return Vec::new();
         }
 
@@ -523,7 +523,7 @@ impl<'a> LocationTable<'a> {
             errors.push(Diagnostic::new_with_help(
                 format!("the scenario has no location in {}", territory.name()),
                 place.clone(),
-                "`edgelag list places` shows the country and continent of each location",
+                "`edgelag list locations` shows the country and continent of each location",
             ));
         }
         inside
@@ -570,7 +570,7 @@ impl<'a> LocationTable<'a> {
         {
             return format!("did you mean `{similar}`?");
         }
-        "pick one from `edgelag list places`, or define it under [locations.own]".to_owned()
+        "pick one from `edgelag list locations`, or define it under [locations.own]".to_owned()
     }
 
     /// The names that can be suggested for a misspelled name. If several are equally similar, the

@@ -24,7 +24,7 @@ impl ClientDrafts<'_> {
             let readers = &self.populations[position];
             if spec.reads.is_none() || readers.reads_per_second() == 0.0 {
                 let message = "`write_on_miss` needs a rate of `reads`";
-                errors.push(Diagnostic::unlabelled(message, expires.span()));
+                errors.push(Diagnostic::unlabeled(message, expires.span()));
                 continue;
             }
 
@@ -35,7 +35,7 @@ impl ClientDrafts<'_> {
             if self.populations.iter().any(writes_for_good) {
                 let message = "other writes to this namespace never expire, so misses would end; \
                                set `expires` for them";
-                errors.push(Diagnostic::unlabelled(message, expires.span()));
+                errors.push(Diagnostic::unlabeled(message, expires.span()));
                 continue;
             }
 
@@ -82,7 +82,7 @@ pub(super) fn estimate_misses(namespaces: &[Namespace], populations: &mut [Popul
         };
         let popularity = match &populations[readers].read_keys {
             Some(keys) => &keys.popularity,
-            None => namespaces[writers.namespace].catalogue.popularity(),
+            None => namespaces[writers.namespace].catalog.popularity(),
         };
         let share = share_of_renewals(popularity, reads[writers.namespace], expires.median());
 

@@ -6,7 +6,7 @@
 //! 1. Everything that names locations, because that determines which locations the case has.
 //! 2. The namespaces, whose policies and caches need the network between these locations.
 //! 3. The checks that need the whole case.
-//! 4. The goals and the objective, which name parts of the case.
+//! 4. The thresholds and the objective, which name parts of the case.
 
 mod capacity;
 mod change_streams;
@@ -14,7 +14,6 @@ mod checked_traces;
 mod clients;
 mod faults;
 mod flows;
-pub(crate) mod goals;
 mod key_origins;
 mod locations;
 mod miss_writers;
@@ -27,6 +26,7 @@ mod sample;
 mod sites;
 mod split;
 mod stations;
+pub(crate) mod thresholds;
 mod timing;
 pub(crate) mod traces;
 mod traffic;
@@ -57,7 +57,6 @@ use crate::resolve::checked_traces::TraceCache;
 use crate::resolve::clients::{resolve_clients, set_client_keys, set_keys_of_steps, share_homes};
 use crate::resolve::faults::FaultDrafts;
 use crate::resolve::flows::ClientDrafts;
-use crate::resolve::goals::set_goals;
 use crate::resolve::locations::LocationTable;
 use crate::resolve::miss_writers::estimate_misses;
 use crate::resolve::namespaces::{NamespaceContext, NamespaceLocations};
@@ -65,6 +64,7 @@ use crate::resolve::networks::NetworkCache;
 use crate::resolve::peaks::resolve_peaks;
 use crate::resolve::sites::Sites;
 use crate::resolve::stations::{check_stations, set_stations};
+use crate::resolve::thresholds::set_thresholds;
 use crate::resolve::traces::CaseTraces;
 use crate::sizing::{Times, choose_duration, choose_rounds, missing_effort, needed_warmup};
 use crate::spec::file::ScenarioFile;
@@ -136,7 +136,7 @@ pub(crate) fn resolve(
         .into());
     }
     case.limits = file.limits.of_trial(case.rounds.first());
-    set_goals(&mut case, file, document)?;
+    set_thresholds(&mut case, file, document)?;
     Ok(case)
 }
 
@@ -293,7 +293,7 @@ impl<'f> CaseDraft<'f> {
     }
 
     /// Runs the second stage: resolves the namespaces and the keys of clients. The
-    /// returned case has no goals yet.
+    /// returned case has no thresholds yet.
     fn into_case(self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
@@ -358,7 +358,7 @@ impl<'f> CaseDraft<'f> {
             stations: Vec::new(),
             bandwidths: self.sites.bandwidths,
             capacities: self.sites.capacities,
-            goals: Vec::new(),
+            thresholds: Vec::new(),
             objective: None,
             shown: Vec::new(),
         };
@@ -409,7 +409,7 @@ fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) 
             "`trials` is {}; it must be from 1 to {TRIALS}",
             trials.get_ref()
         );
-        errors.push(Diagnostic::unlabelled(message, trials.span()));
+        errors.push(Diagnostic::unlabeled(message, trials.span()));
     }
 
     let Some(effort) = &file.effort else { return };
@@ -424,6 +424,6 @@ fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) 
             "`effort` is {}; it must be greater than 0",
             effort.get_ref()
         );
-        errors.push(Diagnostic::unlabelled(message, effort.span()));
+        errors.push(Diagnostic::unlabeled(message, effort.span()));
     }
 }

@@ -126,8 +126,8 @@ impl<'a> NamespaceContext<'a> {
     ) -> Option<Namespace> {
         let spec = self.spec();
         let placement = self.build_placement(locations.replicas);
-        let catalogue = self.resolve_keys(errors);
-        let policy = match self.resolve_policy(&placement, &catalogue) {
+        let catalog = self.resolve_keys(errors);
+        let policy = match self.resolve_policy(&placement, &catalog) {
             Ok(policy) => policy,
             Err(error) => {
                 errors.push(error);
@@ -172,7 +172,7 @@ impl<'a> NamespaceContext<'a> {
             // `set_start` sets the final value once the case is complete.
             begins: Time::ZERO,
             exhausted: ExhaustedLimits::default(),
-            catalogue,
+            catalog,
             placement,
             policy,
             local,
@@ -321,7 +321,7 @@ impl<'a> NamespaceContext<'a> {
                 let is_overridden =
                     self.document.is_in_preset(&place) && !self.document.is_in_preset(&replicas);
 
-                let error = Diagnostic::unlabelled(problem, place);
+                let error = Diagnostic::unlabeled(problem, place);
                 if !is_overridden {
                     return Err(error);
                 }

@@ -32,7 +32,7 @@ pub(super) fn resolve_price(
             "`price` sets no prices",
             spec.span(),
             "name a list, such as price.list = \"workers-kv-paid\" (`edgelag list prices` shows all), \
-             or set figures, such as price.reads = { each_million = 0.50, included = 10_000_000 }",
+             or set prices, such as price.reads = { each_million = 0.50, included = 10_000_000 }",
         ));
         return None;
     }

@@ -123,7 +123,7 @@ fn resolve_used_locations(
             "`{}` has no clients, replicas or caches, so this table has no effect",
             locations.name(first_unused)
         );
-        errors.push(Diagnostic::unlabelled(message, spec.at.span()));
+        errors.push(Diagnostic::unlabeled(message, spec.at.span()));
     }
 
     locations.truncate(used_count);

@@ -372,6 +372,6 @@ fn unused_service_errors(site: &SiteSpec, occurs: impl Fn(ServiceKind) -> bool) 
         }
     }
 
-    let to_error = |message| Diagnostic::unlabelled(message, service.span());
+    let to_error = |message| Diagnostic::unlabeled(message, service.span());
     messages.into_iter().map(to_error).collect()
 }

@@ -41,7 +41,7 @@ impl<'a> CaseTraces<'a> {
             && file.client.values().all(|clients| clients.trace.is_none())
         {
             let message = "`skip_bad_rows` has no effect: no client replays a trace";
-            errors.push(Diagnostic::unlabelled(message, skip_bad_rows.span()));
+            errors.push(Diagnostic::unlabeled(message, skip_bad_rows.span()));
         }
 
         cache.begin_case();
@@ -124,9 +124,9 @@ impl<'a> CaseTraces<'a> {
         if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {
             // The default of `keys` has no place in the text.
             let error = if spec.keys.span().is_empty() {
-                Diagnostic::unlabelled("missing key `keys`", name.span())
+                Diagnostic::unlabeled("missing key `keys`", name.span())
             } else {
-                Diagnostic::unlabelled("missing key `count`", spec.keys.span())
+                Diagnostic::unlabeled("missing key `count`", spec.keys.span())
             };
             errors.push(error.with_help(format!(
                 "set the number of keys in [namespace.{}]: keys.count = 1000",

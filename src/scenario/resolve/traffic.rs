@@ -160,7 +160,7 @@ impl TrafficContext<'_> {
 
         let Some(sum) = Rate::per_second(sum) else {
             let message = "the sum of the rates is too large";
-            errors.push(Diagnostic::unlabelled(message, first.place.clone()));
+            errors.push(Diagnostic::unlabeled(message, first.place.clone()));
             return ClientTraffic::default();
         };
         // If all rates are 0, nothing arrives, and any mix will do.

@@ -1,6 +1,6 @@
-//! Finds unknown names in a scenario that cannot be deserialised.
+//! Finds unknown names in a scenario that cannot be deserialized.
 //!
-//! Names are normally checked after deserialisation, so the user would see these errors only in a
+//! Names are normally checked after deserialization, so the user would see these errors only in a
 //! second attempt. This module therefore works on the untyped document, and skips each value that
 //! has an unexpected type.
 
@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use edgelag_base::Spanned;
 
 use crate::check::names::unknown_namespace_error;
-use crate::resolve::goals::{GoalContext, parse_goals};
 use crate::resolve::locations::LocationTable;
+use crate::resolve::thresholds::{ThresholdContext, parse_thresholds};
 use crate::spec::locations::LocationsSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node};
 
@@ -24,7 +24,7 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
     check_locations(document, &mut errors);
     check_namespaces(document, &namespaces, &mut errors);
-    check_goals(document, namespaces, &mut errors);
+    check_thresholds(document, namespaces, &mut errors);
     Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
@@ -119,17 +119,22 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
     }
 }
 
-fn check_goals(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diagnostic>) {
-    let Some(goals) = document.get("require").and_then(Node::as_array) else {
+fn check_thresholds(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diagnostic>) {
+    let Some(thresholds) = document.get("require").and_then(Node::as_array) else {
         return;
     };
-    let texts: Vec<Spanned<String>> = goals
+    let texts: Vec<Spanned<String>> = thresholds
         .iter()
-        .filter_map(|goal| Some(Spanned::new(goal.place.clone(), goal.as_str()?.to_owned())))
+        .filter_map(|threshold| {
+            Some(Spanned::new(
+                threshold.place.clone(),
+                threshold.as_str()?.to_owned(),
+            ))
+        })
         .collect();
 
-    let context = GoalContext::without_case(namespaces);
-    if let Err(errors_in_goals) = parse_goals(&texts, document, &context) {
-        errors.extend(errors_in_goals);
+    let context = ThresholdContext::without_case(namespaces);
+    if let Err(errors_in_thresholds) = parse_thresholds(&texts, document, &context) {
+        errors.extend(errors_in_thresholds);
     }
 }

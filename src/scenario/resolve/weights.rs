@@ -43,7 +43,7 @@ impl ClientLocations {
         let total: f64 = weights.values().sum();
         if total <= 0.0 && errors.len() == errors_before {
             let message = "`at` needs a location with a weight greater than 0";
-            errors.push(Diagnostic::unlabelled(message, spec.span()));
+            errors.push(Diagnostic::unlabeled(message, spec.span()));
         }
 
         let shares = weights.values().map(|weight| weight / total);
@@ -68,7 +68,7 @@ fn resolve_weights(
                 "the weight of `{}` is {weight}; it must be from 0 to {MAX_WEIGHT:e}",
                 shorten_name(name.get_ref())
             );
-            errors.push(Diagnostic::unlabelled(message, name.span()));
+            errors.push(Diagnostic::unlabeled(message, name.span()));
         }
 
         for (location, share) in locations.resolve_shares(name, errors) {

@@ -40,7 +40,7 @@ pub(crate) fn refusal(
     document: &Document,
 ) -> Diagnostic {
     let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
-    with_place_of(Diagnostic::unlabelled(message, place), obstacle, document)
+    with_place_of(Diagnostic::unlabeled(message, place), obstacle, document)
         .with_help(&obstacle.fix)
         .with_help("or simulate all operations: sample = \"off\"")
         .with_help(SHORTER_OR_SPLIT)
@@ -147,7 +147,7 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
     let capacities = Capacities::new(case);
     for (position, namespace) in case.namespaces.iter().enumerate() {
         let widest = capacities.widest_stratum(NamespaceIx::from_position(position));
-        let least_keys = namespace.catalogue.count() as f64 / f64::from(widest);
+        let least_keys = namespace.catalog.count() as f64 / f64::from(widest);
         if least_keys >= SHARE_OF_MANY_KEYS * case.simulated_operations() {
             return Some(SamplingObstacle {
                 reason: format!(

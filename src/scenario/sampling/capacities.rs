@@ -97,7 +97,7 @@ impl<'a> Capacities<'a> {
         }
 
         // Large values take most of the room, so they count most.
-        let size = self.case.namespaces[namespace].catalogue.size_of_a_byte();
+        let size = self.case.namespaces[namespace].catalog.size_of_a_byte();
         let mut widest = f64::INFINITY;
         for cache in caches {
             let entries = match cache.capacity.limit {
@@ -144,7 +144,7 @@ impl<'a> Capacities<'a> {
     pub(super) fn fill_within(&self, time: Duration) -> bool {
         for (position, caches) in self.by_namespace.iter().enumerate() {
             let index = NamespaceIx::from_position(position);
-            let key_count = self.case.namespaces[index].catalogue.count() as f64;
+            let key_count = self.case.namespaces[index].catalog.count() as f64;
             let shared = caches.iter().filter(|cache| cache.tier != Tier::Local);
             let Some(entries) = shared.clone().map(|it| it.entries).reduce(f64::max) else {
                 continue;

@@ -51,7 +51,7 @@ impl<'a> Demands<'a> {
 
         let mut groups: Vec<Group> = Vec::new();
         for (namespace, &group) in case.namespaces.iter().zip(&group_of) {
-            let key_count = namespace.catalogue.count() as u32;
+            let key_count = namespace.catalog.count() as u32;
             if group == groups.len() {
                 groups.push(Group {
                     item_count: key_count,
@@ -61,7 +61,7 @@ impl<'a> Demands<'a> {
             groups[group].item_count = groups[group].item_count.min(key_count);
         }
         for step in case.flows.iter().flat_map(|flow| &flow.steps) {
-            let key_count = case.namespaces[step.namespace].catalogue.count() as u32;
+            let key_count = case.namespaces[step.namespace].catalog.count() as u32;
             let group = &mut groups[group_of[step.namespace]];
             group.item_count = group.item_count.min(key_count / u32::from(step.key.of));
         }
@@ -76,8 +76,8 @@ impl<'a> Demands<'a> {
 
 impl<'a> Group<'a> {
     fn add(&mut self, case: &'a Case, population: PopulationIx, clients: &'a Population) {
-        let catalogue = &case.namespaces[clients.namespace].catalogue;
-        let keys_per_item = catalogue.count() as u32 / self.item_count;
+        let catalog = &case.namespaces[clients.namespace].catalog;
+        let keys_per_item = catalog.count() as u32 / self.item_count;
         let may_thin = case.may_thin_reads_of(clients);
         // Later steps are thinned with the first one.
         let mut arrivals = case.arriving(clients).streams.iter();
@@ -119,7 +119,7 @@ impl<'a> Group<'a> {
                     Some(home) => Choice::Home(home),
                     None => Choice::Popular(&own.popularity),
                 },
-                None => Choice::Popular(catalogue.popularity()),
+                None => Choice::Popular(catalog.popularity()),
             };
             let shuffled_by = shuffler(case, population, kind);
             self.demands.push(demand(choice, shuffled_by, rates));

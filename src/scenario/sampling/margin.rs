@@ -25,7 +25,7 @@ const LONGEST_TRIP: Duration = Duration::from_nanos(200_000_000);
 /// A margin covers all but one in this many random waits.
 const COVERED_WAITS: f64 = 1_000.0;
 /// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
-/// of them are in a margin, and twice as many in a window, which makes the error at most 1 %.
+/// of them are in a margin, and twice as many in a window, which makes the error at most 1%.
 const WRITES_AT_THE_LIMIT: f64 = 25.0;
 
 /// The time after which clients, caches and replicas no longer show that traffic has paused.

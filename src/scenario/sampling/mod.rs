@@ -37,7 +37,7 @@ const LEAST_SAVING: f64 = 1.25;
 /// With fewer writes that matter in a trial, it pays to give rare ones windows of their own.
 const FEW_WRITES: f64 = 10.0;
 /// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
-/// those are 1 % of the reads.
+/// those are 1% of the reads.
 const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
 
 /// Whether the scenario has `sample = "off"`. In a `ScenarioFile`, that looks like a missing key.

@@ -38,7 +38,7 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
             let bandwidth = case
                 .bandwidth(at)
                 .map_or(f64::INFINITY, Bandwidth::as_bits_per_second);
-            let sizes = case.namespaces.iter().map(|it| it.catalogue.mean_size());
+            let sizes = case.namespaces.iter().map(|it| it.catalog.mean_size());
             let seconds = sizes.map(|bytes| 8.0 * bytes / bandwidth).reduce(f64::max);
             (loads.bits[at] / bandwidth, seconds)
         }

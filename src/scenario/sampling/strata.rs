@@ -104,7 +104,7 @@ impl Allocation {
             let least = least_reads_per_second(case, capacities, index);
             namespaces.push(SampledNamespace {
                 items,
-                keys_per_item: case.namespaces[index].catalogue.count() as u32 / item_count,
+                keys_per_item: case.namespaces[index].catalog.count() as u32 / item_count,
                 thinned_reads: affordable_reads.max(store.least_thinned_reads(least)),
                 least_reads_of_a_cache: least,
             });
@@ -142,7 +142,7 @@ impl Allocation {
 
     /// The greatest density whose work is at most `operations`; about 0 if there is none.
     pub(super) fn density_for(&self, operations: f64) -> f64 {
-        // Bisection of the logarithm, to a precision of 0.01 %.
+        // Bisection of the logarithm, to a precision of 0.01%.
         const STEPS: u32 = 20;
         let mut low = 1e-18;
         let mut high = 1e12;

@@ -20,7 +20,7 @@ use crate::spec::steps::{StepOperation, StepSpec};
 use crate::spec::{NO_PLACE, OptionalValue};
 use crate::text::SourceRange;
 
-/// A population of clients with the same behaviour.
+/// A population of clients with the same behavior.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientSpec {
@@ -38,7 +38,7 @@ pub(crate) struct ClientSpec {
     /// Total rate of writes, as for `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) writes: Option<Spanned<Rate>>,
-    /// Total rate of updates (read, change, write back), as for `reads`; 0 by default.
+    /// Total rate of read-modify-write updates, as for `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) updates: Option<Spanned<Rate>>,
     /// Total rate of deletes, as for `reads`; 0 by default.
@@ -64,8 +64,8 @@ pub(crate) struct ClientSpec {
     /// Mix of the operations in `arrivals`, by weight; only reads by default.
     #[schemars(extend("x-whole" = true, "x-replaces" = ["reads", "writes", "updates", "deletes"]))]
     pub(crate) mix: Option<Spanned<Mix>>,
-    /// A flow: each arrival begins these steps, one after the other, all with the same key. Instead
-    /// of `namespace` and `mix`. Without `sessions`, each flow is the session of a new user.
+    /// A flow: each arrival runs these steps in order, on the same key. Replaces `namespace` and
+    /// `mix`. Without `sessions`, each flow is a new user's session.
     #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "namespace", "mix", "trace", "flash"]))]
     pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.
@@ -77,9 +77,9 @@ pub(crate) struct ClientSpec {
     /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.
     pub(crate) think: Option<Spanned<Dist<Duration>>>,
-    /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV.
-    /// It starts when the coordinator accepts the write. After it, replicas answer "not found". By
-    /// default values do not expire.
+    /// Lifetime of the values that these clients write, like `expirationTtl` in Workers KV. It
+    /// starts when the coordinator accepts the write. Expired values are "not found". By default,
+    /// values do not expire.
     pub(crate) expires: Option<Spanned<Dist<Duration>>>,
     /// Uses the store as a cache: whenever a read finds no value, the client writes one that
     /// expires after this time, such as `"60s"`. The read doesn't wait for the write. Needs
@@ -90,16 +90,16 @@ pub(crate) struct ClientSpec {
     /// User sessions, for session guarantees, and how users move. By default operations are
     /// independent.
     pub(crate) sessions: Option<SessionsSpec>,
-    /// For this time after the answer to a user's write, all reads of that user go to the primary
-    /// or leader, past the caches, as in Rails. Needs `sessions` or `steps`.
-    /// Off by default, and with `"0s"`.
+    /// For this long after a user's write is acknowledged, that user's reads bypass the caches and
+    /// go to the primary or leader, as in Rails. Requires `sessions` or `steps`. Off by default, or
+    /// with `"0s"`.
     pub(crate) primary_after_write: Option<Spanned<Duration>>,
     /// Retries of operations that were rejected or timed out; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,
     /// Client timeout. The operation then fails or is retried, but its request continues. None by
     /// default.
     pub(crate) timeout: Option<Spanned<Duration>>,
-    /// Hedging: resend reads that are not answered yet. Off by default.
+    /// Hedging: resends slow reads. Off by default.
     pub(crate) hedge: Option<Spanned<Hedge>>,
 }
 
@@ -193,8 +193,8 @@ impl TotalRate {
     }
 }
 
-/// A peak of traffic: for a limited time, all clients start more operations of all kinds. Closed
-/// loops, traces and flash crowds do not change. Peaks must not overlap.
+/// A traffic peak, which temporarily multiplies the rates of all clients. It does not affect closed
+/// loops, traces or flash crowds. Peaks must not overlap.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
@@ -242,11 +242,10 @@ pub(crate) struct ClientKeysSpec {
     /// keys are the most popular, as in the namespace. False by default.
     #[serde(default)]
     pub(crate) shuffled: bool,
-    /// For keys that belong to users, such as preferences. Each key gets a home location, and this
-    /// is the share of the operations at each location that use a key whose home is there. The
-    /// other operations use any key. Each location is the home of keys in proportion to its
-    /// operations, and `popularity` applies among the keys of a location, also for other clients.
-    /// By default, all locations use the same keys.
+    /// For per-user data, such as preferences: the fraction of each location's operations that use
+    /// its own keys. The rest use any key. Locations own keys in proportion to their traffic, and
+    /// `popularity` then applies within each location's keys, for all clients. By default, all
+    /// locations use the same keys.
     pub(crate) at_home: Option<Probability>,
 }
 
@@ -259,8 +258,8 @@ pub(crate) struct SessionsSpec {
     /// and the others are split like the traffic. An operation belongs to a random user of its
     /// location.
     pub(crate) users: Spanned<u32>,
-    /// Probability that an operation enters at another location of the population than the user's
-    /// current one, chosen at random; 0 by default.
+    /// Probability that an operation enters at a different, randomly chosen location of these
+    /// clients; 0 by default.
     #[serde(default = "no_route_changes")]
     pub(crate) route_change: Spanned<Probability>,
     /// Whether the user stays at the new location until the next change. If false, only that one

@@ -15,10 +15,10 @@ use crate::spec::locations::LocationNames;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FaultSpec {
-    /// Kind of the fault.
+    /// The type of fault.
     pub(crate) what: Spanned<FaultKindSpec>,
-    /// Start, from the beginning of a trial. With only `for`, the fault lies in the middle of the
-    /// measured time, with a baseline before it and equally long to recover.
+    /// Start time, from the beginning of a trial. With only `for`, the fault is centered in the
+    /// measured time.
     pub(crate) start: Option<Spanned<Duration>>,
     /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of
     /// `start`. The times between them are exponential and drawn anew in each trial.
@@ -32,9 +32,9 @@ pub(crate) struct FaultSpec {
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
-    /// Time until other locations detect the fault and switch to another location, if the policy
-    /// allows that; 1s by default. Clients turn to a new leader no earlier. After a partition, the
-    /// side of a replaced primary takes as long to learn of its successor.
+    /// Time until other locations detect the fault and route around it, if the policy allows; 1s by
+    /// default. Clients switch to a new leader no sooner than this. After a partition heals, the
+    /// old primary's side takes this long to learn that it was replaced.
     pub(crate) detection_time: Option<Spanned<Duration>>,
 }
 
@@ -45,7 +45,7 @@ impl FaultSpec {
     }
 }
 
-/// Kind of the fault.
+/// The type of fault.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum FaultKindSpec {
@@ -67,11 +67,11 @@ pub(crate) enum FaultKindSpec {
     Clock(ClockFaultSpec),
     /// Replicas are down. The caches and clients at their locations keep running.
     ReplicaDown(ReplicaDownSpec),
-    /// The replicas of the namespaces are up, but answer reads and writes with errors. Nobody
-    /// avoids them.
+    /// The replicas are up, but return errors for reads and writes. Requests are not routed around
+    /// them.
     StoreErrors(StoreErrorsSpec),
-    /// The streams that bring changes to the namespaces (`source`) are paused. The changes follow
-    /// when the fault ends.
+    /// Pauses the change streams (`source`) into these namespaces. The backlog is delivered when
+    /// the fault ends.
     ChangesPaused(PausedChangesSpec),
 }
 
@@ -157,7 +157,7 @@ pub(crate) struct SlowLinkSpec {
     pub(crate) one_way: bool,
     /// Delay added to each message.
     pub(crate) added: Option<Duration>,
-    /// Factor by which delays are multiplied, 1 to 1,000,000; `added` is added afterwards.
+    /// Factor by which delays are multiplied, 1 to 1,000,000; `added` is added afterward.
     pub(crate) factor: Option<f64>,
 }
 
@@ -172,7 +172,7 @@ pub(crate) struct LossyLinkSpec {
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
     pub(crate) one_way: bool,
-    /// Share of the messages that is lost.
+    /// Fraction of messages that are lost.
     pub(crate) share: Probability,
 }
 
@@ -215,7 +215,7 @@ pub(crate) struct SlowSiteSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
     /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
-    /// Delay added to all messages that leave these locations, including answers to clients.
+    /// Delay added to all outgoing messages, including responses to clients.
     pub(crate) added: Option<Duration>,
     /// Factor by which service times are multiplied, 1 to 1,000,000, for requests that servers
     /// start during the fault.
@@ -238,7 +238,7 @@ pub(crate) struct ClockFaultSpec {
     pub(crate) drift_ppm: Option<f64>,
 }
 
-/// Streams of changes that are paused.
+/// Paused change streams.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PausedChangesSpec {
@@ -246,7 +246,7 @@ pub(crate) struct PausedChangesSpec {
     pub(crate) namespaces: Vec<Spanned<String>>,
 }
 
-/// Replicas that are down. They do not store writes, answer reads or coordinate requests.
+/// Replicas that are down. They do not store writes, serve reads or coordinate requests.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReplicaDownSpec {
@@ -265,11 +265,11 @@ pub(crate) struct ReplicaDownSpec {
     pub(crate) disk: Disk,
 }
 
-/// A store that answers with errors.
+/// A store that returns errors.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StoreErrorsSpec {
-    /// The namespaces whose replicas answer with errors.
+    /// The namespaces whose replicas return errors.
     pub(crate) namespaces: Vec<Spanned<String>>,
     /// Share of the requests that get an error, each independently; all by default.
     #[serde(default = "defaults::all")]

@@ -30,8 +30,8 @@ pub(crate) struct ScenarioFile {
     /// Seed of all random draws; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
-    /// Scales the work that each case may take to decide its thresholds; 1 by default, which is
-    /// about 20 CPU seconds. Runs stop as soon as the result is clear.
+    /// Multiplies the work budget of each case; 1 by default, which is about 20 CPU seconds. A run
+    /// stops as soon as the result is clear.
     #[schemars(extend("x-replaces" = ["trials"]))]
     pub(crate) effort: Option<Spanned<f64>>,
     /// A fixed number of independent trials, 1 to 100,000, instead of as many as the result needs.
@@ -64,7 +64,7 @@ pub(crate) struct ScenarioFile {
     /// Scales the traffic of all clients, such as `"6x"`: their rates, flash crowds and closed-loop
     /// clients, but not `sessions.users`. Traces cannot be scaled. `"1x"` by default.
     pub(crate) traffic: Option<Spanned<Multiplier>>,
-    /// Peaks of the traffic of all clients, by name.
+    /// Traffic peaks, by name. They apply to all clients.
     #[serde(default)]
     pub(crate) peak: IndexMap<Spanned<String>, PeakSpec>,
     /// Skip trace rows that cannot be replayed. By default they are errors.
@@ -75,16 +75,16 @@ pub(crate) struct ScenarioFile {
     /// Servers, links and cache capacity of locations. The tables can have any name.
     #[serde(default)]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
-    /// Goals that the results must meet: a figure, a comparison and a limit, such as
-    /// `["staleness.max < 5s", "read.p99 < 50ms"]`. They must hold before, during and after
-    /// each fault and peak.
+    /// Thresholds that the results must pass, each with a metric, a comparison and a limit:
+    /// `["staleness.max < 5s", "read.p99 < 50ms"]`. They must hold before, during and after each
+    /// fault and peak.
     #[serde(default)]
     pub(crate) require: Vec<Spanned<String>>,
-    /// The objective. A metric, such as `"cost"`, chooses among the cases that pass all thresholds.
-    /// A numeric setting, such as `"servers"`, is searched for its lowest value that passes them.
+    /// The objective. For a metric, such as `"cost"`, edgelag picks the best case that passes all
+    /// thresholds. For a numeric setting, such as `"servers"`, it finds the lowest passing value.
     #[schemars(extend("x-replaces" = ["maximize"]))]
     pub(crate) minimize: Option<Spanned<String>>,
-    /// As `minimize`, for the highest value of a metric, such as `"hit_ratio"`, or of a setting,
+    /// Like `minimize`, but for the highest value of a metric, such as `"hit_ratio"`, or a setting,
     /// such as `"ttl"` or `"traffic"`.
     #[schemars(extend("x-replaces" = ["minimize"]))]
     pub(crate) maximize: Option<Spanned<String>>,
@@ -165,7 +165,7 @@ impl ScenarioFile {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum StartSpec {
-    /// The contents at a random moment of a long run (default).
+    /// The steady state (default).
     #[default]
     Stationary,
     /// Empty, as after a deployment or a restart of all caches.

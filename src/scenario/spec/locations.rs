@@ -66,7 +66,7 @@ pub(crate) struct CombinationsSpec {
     /// The locations to choose from: a list, a cloud provider (`"aws"`, `"azure"`, `"gcp"` or
     /// `"ibm"`) for all its regions, or a country, a continent or `"world"` for its cities.
     pub(crate) from: Spanned<LocationNames>,
-    /// Further locations that every case has, such as that of a primary; none by default.
+    /// Locations to include in every case, such as the primary's; none by default.
     #[serde(default)]
     pub(crate) plus: Vec<Spanned<String>>,
 }

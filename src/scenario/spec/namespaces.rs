@@ -35,7 +35,7 @@ pub(crate) struct NamespaceSpec {
     /// zone-to-zone round trip (1.55 ms) apart. `"edges"` places a replica at each edge. With
     /// `{ choose = 3, from = […] }`, each combination is a case.
     pub(crate) replicas: Spanned<ReplicasSpec>,
-    /// Replication policy: how writes reach the replicas, and how replicas answer reads. Required
+    /// Replication policy: how writes reach the replicas, and which replicas serve reads. Required
     /// with several replicas; `single` by default with one.
     pub(crate) replication: Option<Spanned<ReplicationSpec>>,
     /// Service time of reads and writes at a replica, such as `"4ms"`, or a table with a time for
@@ -47,8 +47,8 @@ pub(crate) struct NamespaceSpec {
     /// Maximum number of requests that wait for a server at each replica. Further requests are
     /// rejected. Requires `servers`. Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
-    /// Another namespace whose writes are copied to this namespace by a stream of changes. Clients
-    /// can then only read from this namespace.
+    /// Another namespace that feeds this one through a change stream. This namespace is then
+    /// read-only for clients.
     pub(crate) source: Option<Spanned<SourceSpec>>,
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
@@ -56,15 +56,15 @@ pub(crate) struct NamespaceSpec {
     /// How the visibility of writes is measured.
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
-    /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s
-    /// if a request can stay unanswered (bounded queues, faults that lose messages or stop
-    /// sites or replicas, or tokens with `tombstones`), otherwise none.
+    /// Timeout for requests to the replicas, the upper tier, or another location. The default is 5s
+    /// if a request can go unanswered (bounded queues, faults that drop messages or stop sites or
+    /// replicas, or tokens with `tombstones`), and none otherwise.
     pub(crate) timeout: Option<Spanned<Duration>>,
     /// A shorter timeout for writes to the replicas, as in Cassandra; default `timeout`. The
     /// shorter of the two applies.
     pub(crate) write_timeout: Option<Spanned<Duration>>,
-    /// Session token of the store's client library: how far a user has read or written, so that
-    /// later reads are not older. All clients with `sessions` or `steps` carry it. None by default.
+    /// Session token, which keeps users from reading anything older than what they have already
+    /// read or written. All clients with `sessions` or `steps` carry it. None by default.
     pub(crate) token: Option<Spanned<Token>>,
     /// How replicas that were down catch up.
     pub(crate) catch_up: Option<Spanned<CatchUp>>,
@@ -74,7 +74,7 @@ pub(crate) struct NamespaceSpec {
     pub(crate) limits: Option<SystemLimits>,
     /// How conflicting writes of a key are resolved; the last one to arrive wins by default.
     pub(crate) conflicts: Option<Spanned<ConflictsSpec>>,
-    /// How updates (get, change, put) are executed.
+    /// How read-modify-write updates are executed.
     pub(crate) updates: Option<Spanned<UpdatesSpec>>,
     /// Prices. If they are set, the metric `cost` reports the monthly cost.
     pub(crate) price: Option<Spanned<PriceSpec>>,
@@ -144,9 +144,9 @@ impl ServiceTable for ReplicaService {
     }
 }
 
-/// A stream of changes from a source namespace. Each write that commits in the source is then
-/// written to this namespace. The changes of a key keep their order by default. A read from this
-/// namespace is stale if it misses a write that has committed in the source.
+/// A change stream, which copies each write that commits in a source namespace to this one. By
+/// default, changes to a key stay in order. A read here is stale if it misses a write that has
+/// committed in the source.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceSpec {
@@ -155,12 +155,10 @@ pub(crate) struct SourceSpec {
     /// Delay from a commit in the source until the change is sent to this namespace; 0s by default.
     /// It has this distribution at any rate of writes.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Changes are collected for this time and then sent together; by default, each is sent at
-    /// once.
+    /// Batching interval for changes. By default, each change is sent immediately.
     #[serde(default)]
     pub(crate) batch: Duration,
-    /// Changes of a key can overtake one another. By default, each change waits for the earlier
-    /// changes of its key.
+    /// Whether changes to a key can arrive out of order. By default, they can't.
     #[serde(default)]
     pub(crate) unordered: bool,
     /// A change that arrives late replaces a newer value. By default, the receiving store compares
@@ -169,13 +167,13 @@ pub(crate) struct SourceSpec {
     pub(crate) overwrites: bool,
 }
 
-/// Tiers of caches; none by default. A read tries the local cache, then the edge cache, then the
-/// upper tier.
+/// Cache tiers; none by default. A read tries the local cache, then the edge cache, then the upper
+/// tier.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CacheSpec {
-    /// Local caches: in the memory of each process of the application, as Caffeine or a near cache
-    /// is. Hits take no time and no server, and are not billed.
+    /// In-process caches, such as Caffeine or a near cache. Hits are instant, use no server, and
+    /// are not billed.
     pub(crate) local: Option<Spanned<TierSpec>>,
     /// Edge caches, at each location where clients read.
     pub(crate) edge: Option<Spanned<TierSpec>>,

@@ -49,7 +49,7 @@ pub(crate) enum RttSpec {
 pub(crate) struct LinkSpec {
     /// Locations that start the exchange (the requester, or the coordinator); all by default.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Locations that answer (the coordinator, or a replica); all by default.
+    /// Locations that respond (the coordinator, or a replica); all by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Delays by leg.
     pub(crate) legs: Spanned<LegsSpec>,

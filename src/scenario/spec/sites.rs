@@ -39,7 +39,7 @@ pub(crate) struct SiteSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteService {
-    /// Time to answer a read from an edge or upper cache.
+    /// Time to serve a hit in an edge or upper cache.
     hit: Option<Dist<Duration>>,
     /// Time to store a fetched value in an edge or upper cache.
     fill: Option<Dist<Duration>>,

@@ -25,35 +25,35 @@ pub(crate) struct StepSpec {
     pub(crate) update: Option<Spanned<String>>,
     /// Deletes the flow's key from this namespace.
     pub(crate) delete: Option<Spanned<String>>,
-    /// Where the step happens; by default where the user is. Of a list or a group, each flow draws
-    /// one location. Not for the first step.
+    /// Where the step runs; by default, at the user's location. Given a list or a group, each flow
+    /// picks one location at random. Not allowed in the first step.
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// Wait after the end of the step before; 0 by default. Not for the first step.
+    /// Delay after the previous step; 0 by default. Not allowed in the first step.
     pub(crate) after: Option<Spanned<Dist<Duration>>>,
-    /// Number of keys that are requested in parallel, 1 to 100; 1 by default. The first is the
-    /// flow's key, the others are random. The step ends with the last answer.
+    /// Number of keys to request in parallel, 1 to 100; 1 by default. The first is the flow's key,
+    /// and the others are random. The step ends with the last response.
     pub(crate) keys: Option<Spanned<u16>>,
     /// A name of your choice, such as `"index"`, if one namespace holds several keys that belong
     /// together. Steps with different names use different keys.
     pub(crate) key: Option<Spanned<String>>,
-    /// How the step is repeated if it fails or finds too old a version; by default the flow breaks.
+    /// How to retry the step after an error or an outdated version. By default, the flow fails.
     pub(crate) retries: Option<Spanned<Retries>>,
-    /// Where a read asks once more if it still finds too old a version after its `retries`, or, if
-    /// it requires no version, finds no value. It then passes all caches. Nowhere by default.
+    /// Where a read makes one last attempt, bypassing all caches, if its `retries` still return an
+    /// outdated version (or no value, if it requires no version). None by default.
     pub(crate) fallback: Option<Spanned<StrongRead>>,
     /// Which version a read must find, compared with what an earlier step wrote or saw. The default
     /// is `same` after a read of another key, and with `keep`; otherwise it is `at-least`.
     pub(crate) requires: Option<Spanned<Requires>>,
-    /// For how long the required version can still be read after a newer one has replaced it, such
-    /// as the files of the last deployment; 0 by default.
+    /// How long the required version stays readable after it is replaced, like the previous
+    /// deployment's files; 0 by default.
     pub(crate) keep: Option<Spanned<Duration>>,
-    /// Whether the read names the version that it requires, as `app.3f9c.js` or the id of a signing
-    /// key does. A cache with an older version then fetches anew. If the store lacks the version,
-    /// caches keep that "not found" like any other; see `negative`. False by default.
+    /// Whether the read requests a specific version, like `app.3f9c.js` or a signing key ID. A
+    /// cache with an older version then refetches. If the store lacks the version, the "not found"
+    /// is cached as usual; see `negative`. False by default.
     pub(crate) by_version: Option<Spanned<bool>>,
 }
 
-/// Which versions let a flow go on.
+/// Which versions let a flow continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Requires {

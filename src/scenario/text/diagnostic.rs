@@ -59,11 +59,11 @@ impl Diagnostic {
         place: SourceRange,
         label: impl Into<String>,
     ) -> Self {
-        Self::unlabelled(message, place).with_label(label)
+        Self::unlabeled(message, place).with_label(label)
     }
 
     /// An error that only underlines its place.
-    pub(crate) fn unlabelled(message: impl Into<String>, place: SourceRange) -> Self {
+    pub(crate) fn unlabeled(message: impl Into<String>, place: SourceRange) -> Self {
         Self {
             message: message.into(),
             primary: Label { place, text: None },
@@ -78,12 +78,12 @@ impl Diagnostic {
         place: SourceRange,
         help: impl Into<String>,
     ) -> Self {
-        Self::unlabelled(message, place).with_help(help)
+        Self::unlabeled(message, place).with_help(help)
     }
 
     /// The error for a problem with the value at `place`.
     pub(crate) fn from_problem(problem: Problem, place: SourceRange) -> Self {
-        let mut diagnostic = Self::unlabelled(problem.message, place);
+        let mut diagnostic = Self::unlabeled(problem.message, place);
         diagnostic.help.extend(problem.help);
         diagnostic
     }

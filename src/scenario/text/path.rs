@@ -56,7 +56,7 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
 
         if segments.len() > DEPTH_LIMIT {
             let message = format!("a path has at most {DEPTH_LIMIT} keys");
-            return Err(Diagnostic::unlabelled(message, offset..offset + text.len()));
+            return Err(Diagnostic::unlabeled(message, offset..offset + text.len()));
         }
         if end == text.len() {
             return Ok(segments);
@@ -233,7 +233,7 @@ fn get_or_create_child<'a>(
             let kind = scalar.kind();
             let message = format!("cannot set `{}` below {kind}", segment.key);
             let label = format!("`{key}` is {kind}, not a table");
-            Err(Diagnostic::unlabelled(message, segment.place.clone())
+            Err(Diagnostic::unlabeled(message, segment.place.clone())
                 .with_secondary(node.place.clone(), label))
         }
     }

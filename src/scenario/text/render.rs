@@ -16,8 +16,8 @@ const TEXT_LIMIT: usize = 300;
 const MAX_RENDERED: usize = 20;
 
 impl LoadError {
-    /// Formats the errors in colour, with source lines cut to the width of the terminal, if it is
-    /// known. [`Display`](fmt::Display) formats them without colours.
+    /// Formats the errors in color, with source lines cut to the width of the terminal, if it is
+    /// known. [`Display`](fmt::Display) formats them without colors.
     pub fn render_for_terminal(&self, width: Option<usize>) -> String {
         let mut renderer = Renderer::styled();
         if let Some(width) = width {

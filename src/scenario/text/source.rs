@@ -151,7 +151,7 @@ pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, LoadErr
 fn too_long_error(length: usize) -> Diagnostic {
     let message =
         format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (4 MiB)");
-    Diagnostic::unlabelled(message, TEXT_START)
+    Diagnostic::unlabeled(message, TEXT_START)
 }
 
 /// The error for the invalid byte at `offset`.

@@ -1,6 +1,6 @@
 //! Explains errors of the TOML parser to users who rarely write TOML.
 //!
-//! The parser has no error codes, so its errors are recognised by their messages.
+//! The parser has no error codes, so its errors are recognized by their messages.
 
 use toml::de::Error;
 
@@ -127,7 +127,7 @@ impl<'a> SyntaxError<'a> {
     fn explain(&self, text: &str) -> Diagnostic {
         let place = self.place.clone();
         if self.is_too_deep {
-            return Diagnostic::unlabelled("nested too deeply", place);
+            return Diagnostic::unlabeled("nested too deeply", place);
         }
 
         // The parser guesses from the first letter what an unquoted word was meant to be.
@@ -150,7 +150,7 @@ impl<'a> SyntaxError<'a> {
             let message = format!("`{key}` is already set to a value of type {kind}");
             return Diagnostic::new(message, place, "a value of this type cannot contain keys");
         }
-        Diagnostic::unlabelled(self.problem, place)
+        Diagnostic::unlabeled(self.problem, place)
     }
 }
 

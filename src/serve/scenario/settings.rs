@@ -34,14 +34,14 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     // An operation from outside can name any key at any time.
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
-        // Like a goal, it may name clients that the session does not have.
+        // Like a threshold, it may name clients that the session does not have.
         settings.extend(["minimize=off", "maximize=off"].map(str::to_owned));
     }
 
     for namespace in &case.namespaces {
         let keys = format!("namespace.{}.keys", quoted(&namespace.name));
         settings.push(format!("{keys}.existing=0"));
-        if args.no_traffic && namespace.catalogue.count() < KEYS {
+        if args.no_traffic && namespace.catalog.count() < KEYS {
             settings.push(format!("{keys}.count={KEYS}"));
         }
     }

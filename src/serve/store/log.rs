@@ -36,14 +36,14 @@ pub(crate) struct LogEntry {
     /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key
     /// that takes over the number of a former one continues its versions.
     pub(crate) version: u32,
-    /// The judgement of a successful get.
+    /// The judgment of a successful get.
     #[serde(flatten)]
-    pub(crate) judgement: Option<Judgement>,
+    pub(crate) judgment: Option<Judgment>,
 }
 
 /// What a get returned, compared with the writes that had committed when it began.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Judgement {
+pub(crate) struct Judgment {
     /// Whether it returned a value.
     pub(crate) found: bool,
     /// The newest committed version.
@@ -61,7 +61,7 @@ pub(crate) struct Judgement {
 impl LogEntry {
     /// The cause, if this is a stale read.
     pub(crate) fn cause(&self) -> Option<&str> {
-        self.judgement.as_ref()?.cause.as_deref()
+        self.judgment.as_ref()?.cause.as_deref()
     }
 }
 

@@ -137,7 +137,7 @@ impl Values {
             cached += tier.max_served_on_error();
         }
         Values {
-            max_keys: namespace.catalogue.count(),
+            max_keys: namespace.catalog.count(),
             cached,
             ..Values::default()
         }

@@ -97,7 +97,7 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 /// Adds what the simulation knows about an operation.
 fn with_verdict(mut response: Response, operation: &Completed) -> Response {
     let entry = &operation.entry;
-    if entry.judgement.is_some() {
+    if entry.judgment.is_some() {
         // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.
         let mut status = if operation.is_hit { "HIT" } else { "MISS" }.to_owned();
         if let Some(cause) = entry.cause() {

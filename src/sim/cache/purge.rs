@@ -282,7 +282,7 @@ impl CacheHandler<'_, '_> {
         for cache in self.tiers.serving(caches.tier(), served) {
             self.tiers
                 .get(cache)
-                .find_purged(written, spec.catalogue.count(), &mut keys);
+                .find_purged(written, spec.catalog.count(), &mut keys);
 
             for key in keys.drain(..) {
                 if self.apply(cache, key, Input::Purged).entry == Some(EntryChange::Removed) {

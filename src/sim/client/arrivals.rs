@@ -236,7 +236,7 @@ pub(crate) struct ArrivalStream {
     block: Vec<Arrival>,
     /// Index of the next operation in the block.
     next: usize,
-    /// Number of steps of the arrival process so far, for checks whether the trial was cancelled.
+    /// Number of steps of the arrival process so far, for checks whether the trial was canceled.
     steps: u64,
     /// The trace that is replayed, if any.
     replay: Option<Box<Replay>>,
@@ -306,7 +306,7 @@ impl ArrivalStream {
     }
 
     /// Replaces the block with about `count` selected operations; with none at the end, or if the
-    /// trial was cancelled.
+    /// trial was canceled.
     fn refill(&mut self, trial: &Trial, count: usize, selection: Selection, batch: &mut Batch) {
         self.block.clear();
         self.next = 0;
@@ -342,7 +342,7 @@ impl ArrivalStream {
 
             self.steps += count as u64;
             let is_check_due = self.steps % EVENTS_BETWEEN_CHECKS < count as u64;
-            if is_check_due && trial.is_cancelled() {
+            if is_check_due && trial.is_canceled() {
                 self.block.clear();
                 return;
             }
@@ -355,7 +355,8 @@ impl ArrivalStream {
         }
     }
 
-    /// Drops the operations on other keys from the block, and the writes that were drawn in advance.
+    /// Drops the operations on other keys from the block, and the writes that were drawn in
+    /// advance.
     fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
         let clients = &trial.case.populations[self.population];
         self.block.retain(|&Arrival { key, kind, .. }| {

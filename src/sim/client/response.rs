@@ -323,7 +323,7 @@ impl ClientHandler<'_, '_> {
         (now < expires).then(|| expires.since(now))
     }
 
-    /// A client has the acknowledgement of a write.
+    /// A client has the acknowledgment of a write.
     fn finish_write(&mut self, response: &Response) {
         let operation = &response.operation;
         let now = self.context.now();

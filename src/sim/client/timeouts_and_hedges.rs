@@ -30,7 +30,7 @@ pub(super) struct ClientTimers {
     /// The latencies of reads, if their clients hedge after a quantile of them.
     latencies: LatencyQuantiles<(PopulationIx, LocationIx)>,
     /// For each population and location: the other locations of the population, nearest first.
-    neighbours: FxHashMap<(PopulationIx, LocationIx), Vec<LocationIx>>,
+    neighbors: FxHashMap<(PopulationIx, LocationIx), Vec<LocationIx>>,
 }
 
 impl ClientTimers {
@@ -65,17 +65,14 @@ impl ClientTimers {
     ) -> LocationIx {
         let population = read.client.population;
         let home = read.location;
-        let neighbours = self
-            .neighbours
-            .entry((population, home))
-            .or_insert_with(|| {
-                let mut others = case.populations[population].at.clone();
-                others.retain(|&other| other != home);
-                others.sort_by_key(|&other| case.nearness(home, other));
-                others
-            });
+        let neighbors = self.neighbors.entry((population, home)).or_insert_with(|| {
+            let mut others = case.populations[population].at.clone();
+            others.retain(|&other| other != home);
+            others.sort_by_key(|&other| case.nearness(home, other));
+            others
+        });
 
-        neighbours
+        neighbors
             .iter()
             .copied()
             .find(|&other| Some(other) != avoided)

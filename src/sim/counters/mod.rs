@@ -1,10 +1,10 @@
 //! Measurements of one trial. All counts are integers, so sums do not depend on the order of
 //! additions.
 //!
-//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](edgelag_base::Time) are
-//! not counted at all. Operations that begin during the warm-up appear only in timelines. All later
-//! operations are *measured*: they appear in all counts. Only the steps of flows can begin after
-//! the end of the trial. They count for their flow, and for nothing else.
+//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](edgelag_base::Time)
+//! are not counted at all. Operations that begin during the warm-up appear only in timelines. All
+//! later operations are *measured*: they appear in all counts. Only the steps of flows can begin
+//! after the end of the trial. They count for their flow, and for nothing else.
 //!
 //! In a sampled trial, an operation stands for several, or for none. That number is its *weight*:
 //! all counts are as if it had happened that often. So the weight 0 does not even change a maximum.
@@ -75,8 +75,8 @@ pub struct Observations {
     /// whether two runs gave the same answers at the same times, in whatever order they simulated
     /// them.
     pub fingerprint: u64,
-    /// Started operations and received messages, including those of probes. They measure the work of
-    /// the simulation, so they have no weights.
+    /// Started operations and received messages, including those of probes. They measure the work
+    /// of the simulation, so they have no weights.
     pub events: u64,
     /// Active times of faults, sorted by start.
     pub faults: Vec<FaultPeriod>,
@@ -90,7 +90,7 @@ impl Observations {
     /// The measurements in the format of `postcard`.
     ///
     /// This function exists for speed. If callers used `postcard` themselves, its generic code
-    /// would be compiled in their package, which the profile `dev` does not optimise. That is slow
+    /// would be compiled in their package, which the profile `dev` does not optimize. That is slow
     /// for histograms with thousands of counts.
     #[expect(
         clippy::missing_panics_doc,

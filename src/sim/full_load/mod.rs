@@ -131,8 +131,8 @@ fn simulate_queues(trial: &Trial, queues: &[(Resource, Queue)]) -> Result<FullLo
 
     let mut full_load = FullLoad::new();
     for (resource, queue) in queues {
-        if trial.is_cancelled() {
-            return Err(TrialError::Cancelled);
+        if trial.is_canceled() {
+            return Err(TrialError::Canceled);
         }
         let rng = stream_of(trial, *resource).rng();
         full_load.insert(*resource, lone_queue::simulate(queue, requests, rng));

@@ -5,7 +5,7 @@
 //! messages arrives that were sent since the channel was last used.
 //!
 //! Absent messages are taken to leave at independent times. That is true of writes. Their
-//! acknowledgements and forwarded copies leave in small groups; a case in which that matters is not
+//! acknowledgments and forwarded copies leave in small groups; a case in which that matters is not
 //! sampled.
 
 use rustc_hash::FxHashMap;

@@ -398,7 +398,7 @@ impl Leadership {
         self.last_election
     }
 
-    /// Whether the election of this number has neither ended nor been cancelled.
+    /// Whether the election of this number has neither ended nor been canceled.
     pub(crate) fn is_in_progress(&self, election: u16) -> bool {
         self.is_electing && self.last_election == election
     }

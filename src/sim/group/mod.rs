@@ -1,4 +1,5 @@
-//! The state of a replica group: the replicas of one namespace, and what they know about each other.
+//! The state of a replica group: the replicas of one namespace, and what they know about each
+//! other.
 //!
 //! Only `replica` changes it. Caches, clients and observers can read it.
 
@@ -190,7 +191,7 @@ impl<'a> ReplicaGroup<'a> {
 
     /// Which keys exist when the trial begins.
     pub(crate) fn initial_versions(&self) -> InitialVersions {
-        self.spec.catalogue.initial_versions(self.stream)
+        self.spec.catalog.initial_versions(self.stream)
     }
 
     /// The keys that any replica has received, and those of `unapplied` writes, in ascending order.
@@ -272,7 +273,7 @@ impl<'a> ReplicaGroup<'a> {
 /// they keep, and with a log if the policy or a session token refers to it.
 fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
     let spec = &trial.case.namespaces[index];
-    let initial = spec.catalogue.initial_versions(trial.stream(spec));
+    let initial = spec.catalog.initial_versions(trial.stream(spec));
     let mut replicas = Replicas::new(spec.placement.count(), initial);
     if let Some(first) = spec.policy.first_stand_in() {
         replicas = replicas.with_stand_ins(first);

@@ -50,7 +50,7 @@ fn pair_count(case: &Case) -> f64 {
         .sum()
 }
 
-/// Draws the isolated writes of all namespaces. Returns `false` if the trial was cancelled.
+/// Draws the isolated writes of all namespaces. Returns `false` if the trial was canceled.
 pub(crate) fn draw(
     trial: &Trial,
     observations: &mut Observations,

@@ -53,10 +53,10 @@ impl Recorder {
         }
 
         Some(Recorder::new(case, |population| {
-            let mut neighbours = case.clients(population.namespace);
+            let mut neighbors = case.clients(population.namespace);
             if population.sessions.is_some() {
                 RecordingScope::Everything
-            } else if neighbours.any(|other| other.sessions.is_some()) {
+            } else if neighbors.any(|other| other.sessions.is_some()) {
                 RecordingScope::Updates
             } else {
                 RecordingScope::Nothing
@@ -246,7 +246,7 @@ impl Recorder {
         self.users.receive(record);
     }
 
-    /// Records a failure. A write may still commit afterwards.
+    /// Records a failure. A write may still commit afterward.
     pub(crate) fn failed(&mut self, index: HistoryIx, now: Time, failure: Failure) {
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());

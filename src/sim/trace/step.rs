@@ -204,13 +204,13 @@ pub enum StepKind {
     Applied {
         /// The receiver.
         replica: ReplicaIx,
-        /// The version that the replica stores afterwards.
+        /// The version that the replica stores afterward.
         held: Version,
     },
     /// A replica drops its version, and returns to an older one.
     RolledBack {
         replica: ReplicaIx,
-        /// The version that it stores afterwards.
+        /// The version that it stores afterward.
         held: Version,
         /// Why it drops the version.
         loss: Loss,

@@ -50,7 +50,7 @@ impl<'a> KeyChoice<'a> {
     ) -> KeyChoice<'a> {
         let Some(own) = clients.keys_for(kind) else {
             return KeyChoice {
-                popularity: case.namespaces[clients.namespace].catalogue.popularity(),
+                popularity: case.namespaces[clients.namespace].catalog.popularity(),
                 order: None,
                 home: None,
             };

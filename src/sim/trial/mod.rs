@@ -39,7 +39,7 @@ use crate::trial::streams::{Purpose, Streams};
 use crate::trial_error::{Excess, Overrun, TrialError};
 use value_sizes::ValueSizes;
 
-/// Number of events between two checks whether the trial has been cancelled.
+/// Number of events between two checks whether the trial has been canceled.
 pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;
 
 /// Progress callback. Receives the newly completed share of the work; the shares add up to 1.
@@ -160,10 +160,10 @@ impl<'a> Trial<'a> {
         !self.hot_keys.is_empty() && self.hot_keys.contains(&(namespace, key))
     }
 
-    /// Whether the caller has cancelled the trial. Long loops within one event or draw check this
+    /// Whether the caller has canceled the trial. Long loops within one event or draw check this
     /// every [`EVENTS_BETWEEN_CHECKS`] rounds. They then end early, and the main loop reports the
     /// cancellation.
-    pub(crate) fn is_cancelled(&self) -> bool {
+    pub(crate) fn is_canceled(&self) -> bool {
         !(self.on_progress)(0.0)
     }
 

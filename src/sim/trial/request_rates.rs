@@ -104,7 +104,7 @@ impl Trial<'_> {
 
         KeyReads {
             rates,
-            common_share: spec.catalogue.popularity().share(key, spec.begins),
+            common_share: spec.catalog.popularity().share(key, spec.begins),
             own_shares,
         }
     }

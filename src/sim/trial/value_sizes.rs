@@ -14,9 +14,9 @@ pub(crate) struct ValueSizes<'a> {
 
 impl<'a> ValueSizes<'a> {
     pub(super) fn new(namespace: &'a Namespace, stream: RngStream) -> ValueSizes<'a> {
-        let first = (0..namespace.catalogue.count().min(PRECOMPUTED))
+        let first = (0..namespace.catalog.count().min(PRECOMPUTED))
             .map(KeyId::from_position)
-            .map(|key| namespace.catalogue.size(key, stream))
+            .map(|key| namespace.catalog.size(key, stream))
             .collect();
         ValueSizes {
             namespace,
@@ -29,7 +29,7 @@ impl<'a> ValueSizes<'a> {
     pub(crate) fn get(&self, key: KeyId) -> Bytes {
         match self.first.get(key.index()) {
             Some(&size) => size,
-            None => self.namespace.catalogue.size(key, self.stream),
+            None => self.namespace.catalog.size(key, self.stream),
         }
     }
 }

@@ -157,7 +157,7 @@ impl World<'_> {
             let is_over = batch == Batch::Last || has_given_up;
             let progress = if is_over { 1.0 } else { self.progress() };
             if !on_progress(progress - reported) {
-                return Err(TrialError::Cancelled);
+                return Err(TrialError::Canceled);
             }
             if is_over {
                 return Ok(());

@@ -79,7 +79,7 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestE
     if let Some((namespace, key)) = selector.key
         && !cases.iter().all(|it| {
             it.namespace_indices().any(|it| it == namespace)
-                && (key.0 as usize) < it.namespaces[namespace].catalogue.count()
+                && (key.0 as usize) < it.namespaces[namespace].catalog.count()
         })
     {
         return Err(RequestError::UnknownRead);

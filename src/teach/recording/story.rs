@@ -239,7 +239,7 @@ impl<'a> KeyHistory<'a> {
         let reach = last_stale.since(write.begun).max(MIN_LENGTH);
         let earliest = write.begun.earlier_by(reach);
         let latest = last_stale + reach;
-        let is_neighbour = |record: &Record| {
+        let is_neighbor = |record: &Record| {
             let is_answered_read = !record.writes() && record.failure().is_none();
             is_answered_read && featured.is_none_or(|read| record.location == read.location)
         };
@@ -248,7 +248,7 @@ impl<'a> KeyHistory<'a> {
             .iter()
             .rev()
             .take_while(|record| record.begun >= earliest)
-            .find(|record| is_neighbour(record));
+            .find(|record| is_neighbor(record));
         let from = filling_read.unwrap_or(&write).begun;
 
         let first_later = self
@@ -257,7 +257,7 @@ impl<'a> KeyHistory<'a> {
         let fresh_read = self.records[first_later..]
             .iter()
             .take_while(|record| record.begun <= latest)
-            .find(|record| is_neighbour(record) && first_missed_commit(record).is_none())
+            .find(|record| is_neighbor(record) && first_missed_commit(record).is_none())
             .filter(|read| read.ended() <= latest);
         let until = fresh_read.map_or(last_stale, |read| read.ended());
 

@@ -129,7 +129,7 @@ fn is_undisturbed(namespace: &Namespace) -> bool {
         && namespace.write_timeout.is_none()
         && !namespace.has_faults
         && !namespace.may_fail
-        && !namespace.catalogue.popularity().changes_with_time()
+        && !namespace.catalog.popularity().changes_with_time()
         && matches!(namespace.conflicts, ConflictsSpec::Arrival)
 }
 
@@ -170,8 +170,8 @@ const CLASS_WIDTH: f64 = 1e-3;
 /// From key to key, popularity only decreases or only increases, so the two ends of a range bound
 /// all shares in it.
 pub(super) fn key_classes(namespace: &Namespace) -> Vec<KeyClass> {
-    let popularity = namespace.catalogue.popularity();
-    let all_keys = 0..namespace.catalogue.count() as u32;
+    let popularity = namespace.catalog.popularity();
+    let all_keys = 0..namespace.catalog.count() as u32;
 
     let mut classes = Vec::new();
     let mut ranges = vec![all_keys];

@@ -54,7 +54,7 @@ function assertSamePoint(actual, expected) {
 
 function describePoint({ ms, stale }) {
   const percent = Math.round(100 * stale);
-  return `${percent} % of answers are old, and readers wait ${Math.round(ms)} ms on average.`;
+  return `${percent}% of answers are old, and readers wait ${Math.round(ms)} ms on average.`;
 }
 
 for (const { screen, systems } of [

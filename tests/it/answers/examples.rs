@@ -27,7 +27,7 @@ fn assert_output(name: &str, folder: &str, arguments: &str, exit_code: i32) {
 /// The arguments of [`assert_output`].
 const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
-        "one_run_with_a_goal",
+        "one_run_with_a_threshold",
         MODELS,
         "logout.toml --duration 150s --trials 2 --require staleness.max<5s",
         1,
@@ -48,7 +48,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         0,
     ),
     (
-        "variants_with_a_goal",
+        "variants_with_a_threshold",
         MODELS,
         "own-write.toml --trials 5 --require flow_failures.read_your_writes==0",
         0,
@@ -62,7 +62,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     ),
     ("too_few_trials", MODELS, "peak-steady.toml --trials 3", 3),
     (
-        "no_placement_meets_the_goal",
+        "no_placement_meets_the_threshold",
         MODELS,
         "regions.toml --trials 5",
         1,

@@ -34,9 +34,9 @@ const SHOP: &str = indoc! {r#"
     writes = "1/s"
 "#};
 
-/// The seeds among the first 20 with which a scenario meets its goal.
-fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
-    let text = format!("require = ['{goal}']\n{scenario}");
+/// The seeds among the first 20 with which a scenario meets its threshold.
+fn seeds_that_meet(threshold: &str, scenario: &str) -> Vec<u32> {
+    let text = format!("require = ['{threshold}']\n{scenario}");
     let folder = Folder::empty().file("s.toml", text);
 
     let mut seeds = Vec::new();
@@ -54,7 +54,7 @@ fn seeds_that_meet(goal: &str, scenario: &str) -> Vec<u32> {
 /// By hand: sooner or later a write meets a new entry, which stays for 60 s. None stays longer.
 #[test]
 #[ignore = "slow"]
-fn a_goal_below_the_ttl_is_never_met() {
+fn a_threshold_below_the_ttl_is_never_met() {
     let below = seeds_that_meet(r#"staleness{namespace="flags"} < 58s"#, SHOP);
     assert_eq!(below, [0; 0]);
 
@@ -62,7 +62,7 @@ fn a_goal_below_the_ttl_is_never_met() {
     assert!(!above.is_empty());
 }
 
-/// By hand: the lag exceeds 2 s for exp(−2) = 14 % of the writes. Four writes often all stay below.
+/// By hand: the lag exceeds 2 s for exp(−2) = 14% of the writes. Four writes often all stay below.
 #[test]
 #[ignore = "slow"]
 fn a_few_writes_do_not_prove_a_limit_on_the_lag() {
@@ -101,7 +101,7 @@ fn the_ttls_of_two_tiers_add_up() {
 /// Flags change, although not in these trials, and are then cached for 60 s.
 #[test]
 #[ignore = "slow"]
-fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
+fn a_namespace_without_a_write_does_not_leave_the_threshold_to_the_others() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
     let with_limit = |limit| format!("require = ['staleness.max < {limit}']\n{rare}");
     summary_of(&with_limit("2min"), "", 0);
@@ -114,8 +114,8 @@ fn a_namespace_without_a_write_does_not_leave_the_goal_to_the_others() {
 #[test]
 fn trials_without_a_write_do_not_show_that_reads_are_up_to_date() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
-    let goal = r#"require = ['read.behind{namespace="flags"} < 0.001']"#;
-    summary_of(&format!("{goal}\n{rare}"), "", 3);
+    let threshold = r#"require = ['read.behind{namespace="flags"} < 0.001']"#;
+    summary_of(&format!("{threshold}\n{rare}"), "", 3);
 }
 
 /// The followers of Spanner lag, but their reads wait.
@@ -128,9 +128,9 @@ fn a_few_writes_suffice_for_a_store_that_is_never_stale() {
 }
 
 #[test]
-fn each_missed_goal_is_named_with_its_namespace() {
-    let goals = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'staleness.max < 1ms']";
-    let lines = summary_of(&format!("{goals}\n{SHOP}"), "", 1).lines;
+fn each_missed_threshold_is_named_with_its_namespace() {
+    let thresholds = "require = ['read.p50 < 100ms', 'read.p90 < 50ms', 'staleness.max < 1ms']";
+    let lines = summary_of(&format!("{thresholds}\n{SHOP}"), "", 1).lines;
 
     assert!(
         lines[0].starts_with("FAIL: max staleness (flags) "),

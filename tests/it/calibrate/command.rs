@@ -20,7 +20,7 @@ fn named_places_stay_among_many_clients() {
         .collect();
     let folder = Folder::empty().file("log", log() + &strays);
     let ran = folder
-        .edgelag("calibrate log --place 10.0.0.1=FRA")
+        .edgelag("calibrate log --location 10.0.0.1=FRA")
         .run()
         .exits(0);
 
@@ -134,7 +134,7 @@ fn logs_have_traffic_by_place_and_keys() {
 
     let folder = Folder::empty().file("access.log", log);
     let text = folder
-        .edgelag("calibrate access.log --place 10.0.0.1=FRA")
+        .edgelag("calibrate access.log --location 10.0.0.1=FRA")
         .run()
         .exits(0)
         .stdout();

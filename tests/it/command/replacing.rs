@@ -424,7 +424,7 @@ fn a_foreign_file_with_the_name_of_a_result_is_not_replaced() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: out/story.png already exists
-  = help: write to another place, move the file, or replace it with --force
+  = help: write to another path, move the file, or replace it with --force
 
 "#]]);
 }

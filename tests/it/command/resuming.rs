@@ -153,8 +153,8 @@ fn a_signal_stops_the_work_after_the_trials_within_a_second() {
 #[expect(clippy::disallowed_methods, reason = "the promise is about real time")]
 fn assert_stops(child: std::process::Child) -> Ran {
     signal(child.id(), "-TERM");
-    let signalled = Instant::now();
+    let signaled = Instant::now();
     let ran = Ran::new(child).exits(143);
-    assert!(signalled.elapsed() < Duration::from_secs(1));
+    assert!(signaled.elapsed() < Duration::from_secs(1));
     ran
 }

@@ -100,8 +100,8 @@ fn mistakes_in_a_matrix() {
         let ran = folder.edgelag("check s.toml").run().exits(2);
         messages.add(matrix.escape_ascii(), ran.stderr());
 
-        let coloured = folder.edgelag("check s.toml --color always").run().exits(2);
-        assert!(!coloured.stderr().contains('\u{7}'), "{coloured:?}");
+        let colored = folder.edgelag("check s.toml --color always").run().exits(2);
+        assert!(!colored.stderr().contains('\u{7}'), "{colored:?}");
     }
 
     messages.assert_eq(stored("diagnostics/files/mistakes_in_a_matrix"));

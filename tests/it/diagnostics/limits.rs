@@ -41,10 +41,10 @@ fn with_own_locations(count: usize) -> String {
 #[test]
 #[ignore = "slow"]
 fn counts_beyond_their_limits_are_refused_at_once() {
-    let goals = each(4_000, |number| {
+    let thresholds = each(4_000, |number| {
         format!(r#""latency{{op=\"read\"}}.p99 < {}ms","#, number + 1)
     });
-    let bad_goals = each(30_000, |number| format!("\"x{number} < 1ms\","));
+    let bad_thresholds = each(30_000, |number| format!("\"x{number} < 1ms\","));
     let faults = each(4_000, |millis| {
         formatdoc! {r#"
             [fault.f{millis}]
@@ -59,8 +59,11 @@ fn counts_beyond_their_limits_are_refused_at_once() {
 
     let mut messages = Transcript::default();
     for (case, text) in [
-        ("goals", format!("require = [{goals}]\n{SMALL}")),
-        ("invalid goals", format!("require = [{bad_goals}]\n{SMALL}")),
+        ("thresholds", format!("require = [{thresholds}]\n{SMALL}")),
+        (
+            "invalid thresholds",
+            format!("require = [{bad_thresholds}]\n{SMALL}"),
+        ),
         ("locations of clients", with_unknown_locations(16_000)),
         ("faults", format!("{SMALL}{faults}")),
         ("variants", format!("{SMALL}{variants}")),

@@ -166,7 +166,7 @@ fn invalid_limits() {
 }
 
 #[test]
-fn tokens_that_a_policy_cannot_honour() {
+fn tokens_that_a_policy_cannot_honor() {
     let cases = [
         (and(r#"token.when_behind = "wait""#), SESSIONS.to_owned()),
         (
@@ -179,7 +179,7 @@ fn tokens_that_a_policy_cannot_honour() {
         ),
     ];
     errors_of(&cases).assert_eq(stored(
-        "diagnostics/policies/tokens_that_a_policy_cannot_honour",
+        "diagnostics/policies/tokens_that_a_policy_cannot_honor",
     ));
 }
 

@@ -77,7 +77,7 @@ fn steps_are_operations_but_no_further_users() {
     );
 }
 
-/// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1 % of all flows meet more than
+/// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1% of all flows meet more than
 /// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and breaks all flows meanwhile.
 const LOG: &str = r#"
 require = ["flow_failures < 0.1%"]
@@ -98,13 +98,17 @@ arrivals.poisson = "3/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 "#;
 
-/// A goal of 0.1 % needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
+/// A threshold of 0.1% needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
 #[test]
 #[ignore = "slow"]
 fn flows_in_one_episode_of_lag_are_not_independent() {
     let folder = Folder::empty().file("s.toml", LOG);
     let _ = folder.edgelag("run s.toml -o out -q --set after=30s").run();
-    assert!(folder.text("out/goals.csv").contains("too_few_samples"));
+    assert!(
+        folder
+            .text("out/thresholds.csv")
+            .contains("too_few_samples")
+    );
 }
 
 /// Workers KV takes one write of a key per second, so many of these changes fail.

@@ -42,17 +42,17 @@ fn the_search_and_the_files_have_flows() {
         panic!("{document}");
     };
     assert!(chosen.as_str().unwrap().ends_with('3'), "{chosen}");
-    assert_eq!(document["goals"][0]["namespace"], "client.signup");
+    assert_eq!(document["thresholds"][0]["namespace"], "client.signup");
 
     let summary = folder.text("out/summary.csv");
     assert!(
         summary.contains(",client.signup,*,*,flow_failures,rate,0.5"),
         "{summary}"
     );
-    let goals = folder.text("out/goals.csv");
+    let thresholds = folder.text("out/thresholds.csv");
     assert!(
-        goals.contains(",flow_failures,client.signup,*,*,0.5"),
-        "{goals}"
+        thresholds.contains(",flow_failures,client.signup,*,*,0.5"),
+        "{thresholds}"
     );
 }
 

@@ -76,16 +76,17 @@ Every run has a map. The other charts depend on its question.
 | `causes.svg` | The causes of stale reads, unless one dominates | `causes.csv` |
 | `timeline.svg`, `load.svg` | Errors, stale reads and load around a fault or a peak | `timeline.csv` |
 | `story.svg` | One typical stale read or failed flow | `run.json` |
+| `why-fixes.svg` | The fixes that `edgelag why` compared | `run.json` |
 ";
 
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
     let about = "The command `run` writes these files into the \
                  results folder. Start with `report.html`. A table without rows is not written. \
-                 CSV files are UTF-8, with a comma between cells and a point in decimals.";
+                 CSV files use UTF-8, commas and decimal points.";
     let mut page = head("Files", about);
     page += "\n| File | Content |\n|---|---|\n";
-    page += "| `report.html` | The answer with its charts on one page; works offline. |\n";
+    page += "| `report.html` | The summary, map and charts on one page; works offline. |\n";
 
     for table in TABLES {
         let anchor = anchor(table.name);

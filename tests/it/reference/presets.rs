@@ -64,7 +64,7 @@ fn labels(values: &[SystemValue], evidence: Evidence) -> String {
         .filter(|value| value.evidence == Some(evidence));
     let topics: BTreeSet<Topic> = marked.map(|value| value.topic).collect();
 
-    // Topics that share a label are neighbours.
+    // Topics that share a label are neighbors.
     let mut labels: Vec<&str> = topics.into_iter().map(Topic::label).collect();
     labels.dedup();
     labels.join(", ")

@@ -101,8 +101,8 @@ fn the_latency_chart_has_the_quantiles_of_the_distribution() {
     assert_eq!(names(&all), ["map", "latency"]);
 }
 
-/// A write meets an entry of any age, so after t, the share t / TTL of the caches has expired. An entry
-/// is absent for 0.2 s of 10.2 s, and 2,000 writes leave four standard errors of 4 points.
+/// A write meets an entry of any age, so after t, the share t / TTL of the caches has expired. An
+/// entry is absent for 0.2 s of 10.2 s, and 2,000 writes leave four standard errors of 4 points.
 #[test]
 fn old_values_fade_in_a_straight_line_on_a_linear_axis() {
     let folder = run(include_str!("illustrations/straight-line.toml"), "");
@@ -119,8 +119,8 @@ fn old_values_fade_in_a_straight_line_on_a_linear_axis() {
     assert!(words.contains("0 2 s 4 s 6 s 8 s 10 s"), "{words}");
 }
 
-/// By hand: with fewer than 99 % of hits, p99 is the round trip to the store with or without a cache.
-/// Only the median shows that a hit takes about 4 ms.
+/// By hand: with fewer than 99% of hits, p99 is the round trip to the store with or without a
+/// cache. Only the median shows that a hit takes about 4 ms.
 #[test]
 fn a_cache_does_not_look_slow() {
     let scenario = include_str!("illustrations/cache-looks-slow.toml");
@@ -181,7 +181,7 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
 
 /// By hand: no old value lasts an hour, but only the store in the users' own city answers in 50 ms.
 #[test]
-fn a_trade_off_shows_the_goal_that_rejects_cases() {
+fn a_trade_off_shows_the_threshold_that_rejects_cases() {
     let further = indoc! {"
         [variant.longer]
         'namespace.kv.cache.edge.ttl' = '15s'
@@ -191,14 +191,15 @@ fn a_trade_off_shows_the_goal_that_rejects_cases() {
         'namespace.kv.replicas' = ['SYD']
     "};
     let scenario = include_str!("illustrations/cache-looks-slow.toml").to_owned() + further;
-    let goals = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
-    let all = illustrations(&run(&scenario, goals));
+    let thresholds = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
+    let all = illustrations(&run(&scenario, thresholds));
 
     let axes = ["x", "y"].map(|axis| &plot(&all, "trade-off")[axis]["name"]);
     assert_eq!(axes, ["Write latency p99", "Read latency p99"]);
 }
 
-/// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of it.
+/// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of
+/// it.
 #[test]
 fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
     let options =
@@ -335,7 +336,8 @@ fn one_region_is_a_diagram_of_its_nodes() {
 }
 
 /// Each of 10 keys is read twice a second at each of 4 locations, so a cache with a TTL of 2 s
-/// fetches it every 2.5 s plus a round trip of up to 0.25 s. Later tiers without a TTL pass that on.
+/// fetches it every 2.5 s plus a round trip of up to 0.25 s. Later tiers without a TTL pass that
+/// on.
 #[test]
 fn the_request_path_has_the_rate_that_reaches_each_tier() {
     let caches = "cache.local = { ttl = '2s', coalesce = true }\ncache.edge.ttl = '1ms'";
@@ -365,7 +367,8 @@ fn a_grid_has_never_exactly_where_quorums_overlap() {
     }
 }
 
-/// An old value lasts for one TTL plus the slowest possible write and fetch, which take about a second.
+/// An old value lasts for one TTL plus the slowest possible write and fetch, which take about a
+/// second.
 #[test]
 fn each_search_has_a_curve_with_its_threshold_and_its_solution() {
     let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");

@@ -23,7 +23,7 @@ const CACHED: &str = r#"
     write_keys.shuffled = false
 "#;
 
-/// They are 80 % busy, so trials take several passes.
+/// They are 80% busy, so trials take several passes.
 const SERVERS: &str = r#"
     [site.store]
     at = "FRA"
@@ -111,7 +111,7 @@ fn ask(request: &Value) -> Value {
 #[ignore = "slow"]
 fn the_playground_shows_and_explains_a_stale_read() {
     let results = ask(&json!({ "request": "run", "name": "s", "text": CACHED }));
-    assert!(results["report"]["verdict"].is_string(), "{results}");
+    assert!(results["report"]["summary"].is_string(), "{results}");
 
     let recording = ask(&json!({ "request": "record", "name": "s", "text": CACHED }));
     let seconds = |name: &str| recording[name].as_f64().expect("it is a time") / 1e9;

@@ -43,9 +43,9 @@ const CACHED: &str = r#"
     mix = { read = 0.999, write = 0.001 }
 "#;
 
-/// If none of n independent reads fails, fewer than −ln 0.05 / n do with 95 % confidence. Here n is
+/// If none of n independent reads fails, fewer than −ln 0.05 / n do with 95% confidence. Here n is
 /// the number of simulated reads, some thousands; the weighted count is 1.4 billion. That count
-/// varies by 1 / √n, so 10 % are several standard errors.
+/// varies by 1 / √n, so 10% are several standard errors.
 #[test]
 fn a_failure_that_never_occurred_has_the_bound_of_the_simulated_reads() {
     let case = lab::load(UNIFORM).cases.remove(0);

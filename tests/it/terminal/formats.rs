@@ -7,13 +7,13 @@ use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::Folder;
 
-/// Goals that pass, fail, and cannot be decided by a single interval.
-const GOALS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
+/// Thresholds that pass, fail, and cannot be decided by a single interval.
+const THRESHOLDS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
                      'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// A folder with the small scenario and the three goals. The limit of the last one is just above
-/// the measured value.
-fn with_goals() -> Folder {
+/// A folder with the small scenario and the three thresholds. The limit of the last one is just
+/// above the measured value.
+fn with_thresholds() -> Folder {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let summary = folder.table("results/small/summary.csv");
@@ -22,29 +22,29 @@ fn with_goals() -> Folder {
         .find(|row| row["location"] == "*" && row["op"] == "read" && row["metric"] == "stale_rate");
     let value: f64 = stale.unwrap()["value"].parse().unwrap();
 
-    let goals = GOALS.replace("BOUND", &format!("{:.3}", value + 0.001));
-    folder.file("goals.toml", format!("{goals}{SMALL}"))
+    let thresholds = THRESHOLDS.replace("BOUND", &format!("{:.3}", value + 0.001));
+    folder.file("thresholds.toml", format!("{thresholds}{SMALL}"))
 }
 
 #[test]
-fn junit_has_a_test_for_each_goal() {
-    let folder = with_goals();
+fn junit_has_a_test_for_each_threshold() {
+    let folder = with_thresholds();
     let xml = folder
-        .edgelag("run goals.toml --format junit")
+        .edgelag("run thresholds.toml --format junit")
         .run()
         .exits(1)
         .says_nothing()
         .stdout();
-    assert_text(&xml, stored("terminal/junit_of_goals"));
+    assert_text(&xml, stored("terminal/junit_of_thresholds"));
     assert!(
-        xml.contains(r#"<testsuite name="goals" tests="3" failures="1" errors="1">"#),
+        xml.contains(r#"<testsuite name="thresholds" tests="3" failures="1" errors="1">"#),
         "{xml}"
     );
 }
 
-/// A case that misses a goal fails no build if another one meets it, as with the exit code.
+/// A case that misses a threshold fails no build if another one meets it, as with the exit code.
 #[test]
-fn junit_has_one_test_for_a_goal_of_several_cases() {
+fn junit_has_one_test_for_a_threshold_of_several_cases() {
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
     let folder = Folder::empty().file(
         "ttls.toml",
@@ -57,7 +57,7 @@ fn junit_has_one_test_for_a_goal_of_several_cases() {
         .stdout();
 
     assert!(
-        xml.contains(r#"<testsuite name="goals" tests="1" failures="0" errors="0">"#),
+        xml.contains(r#"<testsuite name="thresholds" tests="1" failures="0" errors="0">"#),
         "{xml}"
     );
     assert_text(xml, stored("terminal/junit_of_a_comparison"));
@@ -65,8 +65,8 @@ fn junit_has_one_test_for_a_goal_of_several_cases() {
 
 #[test]
 fn markdown_has_the_answer_and_tables() {
-    let text = with_goals()
-        .edgelag("run goals.toml --format markdown")
+    let text = with_thresholds()
+        .edgelag("run thresholds.toml --format markdown")
         .run()
         .exits(1)
         .stdout();
@@ -138,7 +138,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
 /// The schema describes every field of the output of each command.
 #[test]
 fn json_results_match_the_published_schema() {
-    let folder = with_goals();
+    let folder = with_thresholds();
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
     let folder = folder.file(
         "solve.toml",
@@ -153,7 +153,7 @@ fn json_results_match_the_published_schema() {
     assert_eq!(schema["title"], "edgelag results");
 
     for (args, code, field) in [
-        ("run goals.toml", 1, "goals"),
+        ("run thresholds.toml", 1, "thresholds"),
         ("run small.toml small.toml", 0, "comparison"),
         ("run solve.toml", 0, "estimates"),
     ] {

@@ -77,7 +77,7 @@ fn explanations_are_part_of_the_results() {
     assert_all_are_listed(&folder);
 
     let page = folder.text("results/small/report.html");
-    assert_eq!(page.matches("purge on each write: ").count(), 1);
+    assert_eq!(page.matches("purge on each write: <code>").count(), 1);
 
     folder.edgelag("run small.toml -q").run().exits(0);
     assert_eq!(folder.results("results/small"), before);
@@ -146,9 +146,9 @@ fn a_read_can_be_selected_by_its_properties() {
     }
 }
 
-/// W = 2, and the second and third acknowledgements arrive simultaneously.
+/// W = 2, and the second and third acknowledgments arrive simultaneously.
 #[test]
-fn only_the_acknowledgements_that_a_write_needs_are_named() {
+fn only_the_acknowledgments_that_a_write_needs_are_named() {
     let read = &explained_reads(&Folder::with_small(), "--each-cause")[0];
     let mut sentences = read["sentences"]
         .as_array()
@@ -156,7 +156,7 @@ fn only_the_acknowledgements_that_a_write_needs_are_named() {
         .iter()
         .filter_map(serde_json::Value::as_str);
     let committed = sentences.find(|it| it.starts_with("It committed")).unwrap();
-    let (_, rest) = committed.split_once("the acknowledgements from ").unwrap();
+    let (_, rest) = committed.split_once("the acknowledgments from ").unwrap();
     let places = rest.split(';').next().unwrap();
 
     assert!(
@@ -584,8 +584,11 @@ fn hostile_names_are_escaped() {
         .filter(|name| has_extension(name, "svg"));
     for name in diagrams {
         let svg = folder.text(&format!("results/small/{name}"));
-        assert!(
-            !svg.contains("<script") && svg.contains("&lt;script&gt;"),
+        assert!(!svg.contains("<script"), "{name}");
+        // The chart of the fixes names no location.
+        assert_eq!(
+            svg.contains("&lt;script&gt;"),
+            name != "why-fixes.svg",
             "{name}"
         );
         roxmltree::Document::parse(&svg).expect("it is well-formed");

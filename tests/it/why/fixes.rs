@@ -314,12 +314,12 @@ fn a_ttl_is_solved_for_the_threshold_that_fails() {
     assert!((4.75..5.0).contains(&ttl), "{ttl}");
 }
 
-fn fixes_for_goal(preset: &str, duration: &str, goal: &str) -> Fixes {
+fn fixes_for_threshold(preset: &str, duration: &str, threshold: &str) -> Fixes {
     Fixes::new(&formatdoc! {"
         extends = 'cards/{preset}.toml'
         duration = '{duration}'
         locations.edges = ['IAD', 'FRA']
-        require = ['{goal}']
+        require = ['{threshold}']
         namespace.kv.keys.count = 20
         client.users.mix = {{ read = 0.95, update = 0.05 }}"})
 }
@@ -328,7 +328,7 @@ fn fixes_for_goal(preset: &str, duration: &str, goal: &str) -> Fixes {
 #[test]
 #[ignore = "slow"]
 fn the_summary_says_first_that_no_fix_passes() {
-    let fixes = fixes_for_goal("workers-kv", "3min", "staleness.max < 10s");
+    let fixes = fixes_for_threshold("workers-kv", "3min", "staleness.max < 10s");
     assert!(
         fixes.summary().starts_with("[\"FAIL: none of"),
         "{}",
@@ -400,7 +400,7 @@ fn customers_of_a_service_get_only_what_they_can_set() {
 #[ignore = "slow"]
 fn one_ttl_governs_both_tiers_of_a_service() {
     for preset in ["workers-kv", "dns"] {
-        let fixes = fixes_for_goal(preset, "2min", "staleness.max < 10s");
+        let fixes = fixes_for_threshold(preset, "2min", "staleness.max < 10s");
         let names = fixes.names();
         assert!(
             names.iter().all(|name| name.starts_with("TTL")),

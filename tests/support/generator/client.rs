@@ -59,7 +59,7 @@ fn population(scenarios: &Scenarios, context: &Context) -> Part {
         set("at", locations(context)),
         instead(context.percent(Feature::Traces), trace(context), invented),
     ])
-    .overridden_by(behaviour(context))
+    .overridden_by(behavior(context))
 }
 
 /// Clients who take these steps.
@@ -74,7 +74,7 @@ pub(super) fn with_steps(steps: Part, scenarios: &Scenarios, context: &Context) 
         ),
         context.rarity(15, own_keys(context)),
     ])
-    .overridden_by(behaviour(context))
+    .overridden_by(behavior(context))
 }
 
 fn locations(context: &Context) -> Part {
@@ -85,7 +85,7 @@ fn locations(context: &Context) -> Part {
 }
 
 /// How clients send their operations, whichever these are.
-fn behaviour(context: &Context) -> Part {
+fn behavior(context: &Context) -> Part {
     let access = match context.clock {
         Clock::Seconds => fields("exponential.mean = '10ms'"),
         Clock::Coarse => instead(30, context.long(), context.delay()),

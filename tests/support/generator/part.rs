@@ -85,13 +85,13 @@ pub fn all(parts: impl IntoIterator<Item = Part>) -> Part {
     Part(parts.prop_map(Settings::from_iter).boxed())
 }
 
-/// One of the alternatives. It shrinks towards the first, which should be the simplest.
+/// One of the alternatives. It shrinks toward the first, which should be the simplest.
 pub fn one_of<T: Into<Part>>(alternatives: impl IntoIterator<Item = T>) -> Part {
     let alternatives = alternatives.into_iter().map(|part| part.into().0);
     Part(Union::new(alternatives).boxed())
 }
 
-/// `part` with this probability, and `usual` otherwise. It shrinks towards `usual`.
+/// `part` with this probability, and `usual` otherwise. It shrinks toward `usual`.
 pub fn instead(percent: u32, part: Part, usual: Part) -> Part {
     match percent {
         0 => usual,

@@ -14,7 +14,7 @@ const LIMITS: [&str; 3] = [
     "limits.waiting=20000",
 ];
 
-/// A trial is cancelled when it has reported its progress this often.
+/// A trial is canceled when it has reported its progress this often.
 const MAX_REPORTS: u32 = 12;
 
 /// Larger trials are only checked. They would take the time of thousands of inputs.

@@ -48,7 +48,7 @@ def run(
         vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
-        require: Goals, such as `["staleness.max < 5s"]`. They add to those of the scenario.
+        require: Thresholds, such as `["staleness.max < 5s"]`. They add to those of the scenario.
         minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
             setting, such as "servers", whose lowest passing value is then in `solved`.
         maximize: The same for the highest value, such as that of "hit_ratio" or "ttl".
@@ -82,7 +82,7 @@ def run(
     flags = [f"--on={system}" for system in _texts(on)]
     flags += [f"--regions={place}" for place in _texts(regions)]
     flags += [f"--vary={key}={_values(values)}" for key, values in (vary or {}).items()]
-    flags += [f"--require={goal}" for goal in _texts(require)]
+    flags += [f"--require={threshold}" for threshold in _texts(require)]
     flags += [f"--show={metric}" for metric in _texts(show)]
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 

@@ -8,7 +8,7 @@ SYSTEM_ERROR = 4
 class Error(Exception):
     """A command has failed.
 
-    The message is that of the program. A goal that fails is a result, not an error.
+    The message is that of the program. A threshold that fails is a result, not an error.
     """
 
 

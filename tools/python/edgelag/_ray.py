@@ -24,7 +24,7 @@ def _call(function: Callable[..., Any], *args: Any) -> Any:
 
 
 class RayTask:
-    """A future. Cancelling Ray's own future would leave the task in the cluster's queue."""
+    """A future. Canceling Ray's own future would leave the task in the cluster's queue."""
 
     def __init__(self, reference: Any) -> None:
         self._reference = reference

@@ -13,7 +13,7 @@ from ._table import Table, as_html, as_text, printable, read_table, swept_keys
 # How to get the tables that not all results have.
 HINTS = {
     "trials": "pass each_trial=True",
-    "goals": "pass require=[…], minimize=… or maximize=…",
+    "thresholds": "pass require=[…], minimize=… or maximize=…",
     "comparison": "pass on=[…] or several scenarios",
     "sweep": 'use summary.where(location="*"), which has a column for each varied key',
 }
@@ -36,8 +36,8 @@ class Picture:
 class Results:
     """The content of a results folder, in memory: later runs into the same folder do not change it.
 
-    Each CSV file is an attribute that gives a `Table`: `summary`, `goals`, `trials`, `latency` and
-    the others in `tables`. Each table with cases has a column for each varied key.
+    Each CSV file is an attribute that gives a `Table`: `summary`, `thresholds`, `trials`,
+    `latency` and the others in `tables`. Each table with cases has a column for each varied key.
     """
 
     def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
@@ -74,11 +74,11 @@ class Results:
 
     @property
     def best(self) -> dict[str, Any] | None:
-        """The row of `goals` with the objective and the varied keys of the chosen case.
+        """The row of `thresholds` with the objective and the varied keys of the chosen case.
 
         It is None unless exactly one case is chosen.
         """
-        for row in self.goals.rows():
+        for row in self.thresholds.rows():
             is_objective = row["kind"] in ("minimize", "maximize")
             if is_objective and self.chosen == [row["case"]]:
                 return row
@@ -105,8 +105,8 @@ class Results:
             raise AttributeError(name)
 
         if name not in self.tables:
-            # Python calls this method also if the property `best` finds no table `goals`.
-            missing = "goals" if name == "best" else name
+            # Python calls this method also if the property `best` finds no table `thresholds`.
+            missing = "thresholds" if name == "best" else name
             hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
             raise AttributeError(f"these results have no table {missing!r}; {printable(hint)}")
 

@@ -58,7 +58,7 @@ class Workers:
 
     def run(self, trials: list[str]) -> Generator[bytes, None, None]:
         """Yields the output of each task when it arrives, and b"" while it waits."""
-        # Neighbouring trials take about the same time, so each task gets a part of all.
+        # Neighboring trials take about the same time, so each task gets a part of all.
         count = min(self.tasks, len(trials))
         waiting = [Task(trials[first::count]) for first in range(count)]
 

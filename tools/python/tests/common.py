@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(sys.executable).with_name("edgelag")
 TTL = "namespace.kv.cache.edge.ttl"
-# Four points. The goal excludes the long TTLs, and the others tie.
+# Four points. The threshold excludes the long TTLs, and the others tie.
 PLAN = f"""
 seed = 3
 trials = 12

@@ -67,7 +67,7 @@ class Commands(InFolder):
         }
         self.assertEqual({name: schema[name] for name in expected}, expected)
         self.assertEqual(pandas.DataFrame(results.summary).ci_lo.dtype, float)
-        self.assertEqual(results.goals["unit"], ["1"] * 4)
+        self.assertEqual(results.thresholds["unit"], ["1"] * 4)
 
     def test_swept_keys_are_columns_in_base_units(self):
         values = {
@@ -76,7 +76,7 @@ class Commands(InFolder):
         }
         results = edgelag.run("plan.toml", vary=values, set={"trials": 2})
 
-        for table in (results.summary, results.goals, results.latency):
+        for table in (results.summary, results.thresholds, results.latency):
             points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
             self.assertEqual(points["ttl=1min count=2"], (60, 2))
@@ -90,10 +90,10 @@ class Commands(InFolder):
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
-    def test_a_failing_goal_is_a_result(self):
+    def test_a_failing_threshold_is_a_result(self):
         results = edgelag.run("plan.toml", set={**ONE, **ALL}, require="write.p50 < 1ms")
-        # The scenario's own goal comes first.
-        self.assertEqual((results.exit_code, results.goals["status"][1:]), (1, ["fail"]))
+        # The scenario's own threshold comes first.
+        self.assertEqual((results.exit_code, results.thresholds["status"][1:]), (1, ["fail"]))
         self.assertEqual(results.outcome, "fail")
 
     def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):

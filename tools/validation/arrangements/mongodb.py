@@ -24,7 +24,7 @@ class ReplicaSet(Arrangement):
         for member in self.members.values():
             while not await self.is_ready(member):
                 await asyncio.sleep(0.2)
-        await self.increment(0, acknowledgements=len(self.members))
+        await self.increment(0, acknowledgments=len(self.members))
 
     def start_mongod(self, at):
         port = self.processes.free_port()
@@ -70,11 +70,11 @@ class ReplicaSet(Arrangement):
 
     async def write(self, at, key):
         async with self.exchange(at, self.primary):
-            version = await self.increment(key, acknowledgements="majority")
+            version = await self.increment(key, acknowledgments="majority")
             committed = self.now()
         return version, committed
 
-    async def increment(self, key, acknowledgements):
+    async def increment(self, key, acknowledgments):
         answer = await self.members[self.primary].command(
             DATABASE,
             findAndModify="items",
@@ -82,7 +82,7 @@ class ReplicaSet(Arrangement):
             update={"$inc": {"version": 1}},
             upsert=True,
             new=True,
-            writeConcern={"w": acknowledgements},
+            writeConcern={"w": acknowledgments},
         )
         return answer["value"]["version"]
 

@@ -32,7 +32,7 @@ class Metric(typing.NamedTuple):
 
 
 def time_metric(name, statistic, is_pooled=True):
-    """A time that may differ by 1 ms or by 5 %."""
+    """A time that may differ by 1 ms or by 5%."""
     return Metric(name, "ms", statistic, tolerance=0.001, relative=0.05, is_pooled=is_pooled)
 
 

@@ -1,4 +1,4 @@
-"""Operations that edgelag exports, against edgelag's own judgement of them."""
+"""Operations that edgelag exports, against edgelag's own judgment of them."""
 
 import os
 import pathlib

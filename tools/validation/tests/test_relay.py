@@ -25,7 +25,7 @@ async def answer_with_delays(reader, writer):
     """A store that does nothing.
 
     Messages contain the time when they were sent. It answers with this time, and with how long the
-    message travelled.
+    message traveled.
     """
     while data := await reader.read(8 * MESSAGES):
         for (sent,) in struct.iter_unpack("d", data):

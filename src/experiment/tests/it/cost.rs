@@ -22,7 +22,7 @@ fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
 }
 
 fn summary(scenario: &Scenario, execution: Execution) -> Summary {
-    experiment::summarise(&run(scenario, execution))
+    experiment::summarize(&run(scenario, execution))
 }
 
 fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
@@ -203,7 +203,7 @@ fn the_interval_follows_from_the_costs_of_trials() {
     let deviation = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
     let half = 2.776_445 * deviation / 5f64.sqrt();
 
-    let summary = experiment::summarise(&outcomes);
+    let summary = experiment::summarize(&outcomes);
     let found = summary
         .find("listed", "reads", "cost", "per_month")
         .expect("it is there");

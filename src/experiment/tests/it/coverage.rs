@@ -1,5 +1,5 @@
-//! Coverage of 95 % confidence intervals: scenarios with known answers, run with 400 seeds. Between
-//! 91 % and 98.25 % of the intervals must contain the true value. A correct interval fails this
+//! Coverage of 95% confidence intervals: scenarios with known answers, run with 400 seeds. Between
+//! 91% and 98.25% of the intervals must contain the true value. A correct interval fails this
 //! once in some thousand runs (binomial distribution, with one point of slack for Student's
 //! assumption of normality).
 
@@ -22,7 +22,7 @@ fn held<const N: usize>(
     let mut held = [0; N];
     for seed in 1..=SEEDS {
         let scenario = load_with(text, &[format!("seed={seed}")]);
-        let found = figures(&experiment::summarise(&outcomes(&scenario)));
+        let found = figures(&experiment::summarize(&outcomes(&scenario)));
         for figure in 0..N {
             held[figure] += u32::from(covers(found[figure].interval, truth[figure]));
         }
@@ -139,7 +139,7 @@ fn intervals_of_differences_contain_the_true_value() {
     for seed in 1..=SEEDS {
         let scenario = load_with(TWO_VARIANTS, &[format!("seed={seed}")]);
         let outcomes = outcomes(&scenario);
-        let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
+        let comparison = experiment::compare(&outcomes, &experiment::summarize(&outcomes));
 
         for (intervals, (namespace, metric, stat, truth)) in found.iter_mut().zip(wanted) {
             let row = comparison.rows.iter().find(|row| {

@@ -1,4 +1,4 @@
-//! The rows and figures of flows, and their place in goals and comparisons.
+//! The rows and figures of flows, and their place in thresholds and comparisons.
 
 use indoc::indoc;
 
@@ -40,8 +40,8 @@ impl Run {
 }
 
 #[track_caller]
-pub(crate) fn check(goal: &str, text: &str) -> Check {
-    let mut run = Run::new(&format!("require = ['{goal}']\n{text}"));
+pub(crate) fn check(threshold: &str, text: &str) -> Check {
+    let mut run = Run::new(&format!("require = ['{threshold}']\n{text}"));
     run.results.assessments.remove(0).checks.remove(0)
 }
 
@@ -84,7 +84,7 @@ fn broken_flows_count_by_cause_and_where_their_users_are() {
 }
 
 #[test]
-fn flows_that_all_break_meet_no_goal_for_their_time() {
+fn flows_that_all_break_meet_no_threshold_for_their_time() {
     let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
     assert_eq!(
         check("flow_time.p99 < 9s", &only_at_a).value,
@@ -154,8 +154,11 @@ fn flows_without_a_change_are_untested_even_beside_others() {
 
     for text in [never.clone(), format!("{never}{own}")] {
         assert_eq!(Run::new(&text).get(Figure::FlowFailures), Err(untested));
-        for goal in ["flow_failures == 0", "flow_failures < 99%"] {
-            assert_eq!(check(goal, &text).doubt, Some(Doubt::NoValue(untested)));
+        for threshold in ["flow_failures == 0", "flow_failures < 99%"] {
+            assert_eq!(
+                check(threshold, &text).doubt,
+                Some(Doubt::NoValue(untested))
+            );
         }
     }
     let named = check("flow_failures{client=own} == 0", &format!("{never}{own}"));
@@ -171,8 +174,8 @@ fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
         .replace("\"40s\"", "'5h'");
 
     assert_ne!(check("flow_failures < 20%", &text).status, Status::Pass);
-    for goal in ["flow_failures == 0", "flow_failures.too_new == 0"] {
-        assert_eq!(check(goal, &text).status, Status::Fail, "{goal}");
+    for threshold in ["flow_failures == 0", "flow_failures.too_new == 0"] {
+        assert_eq!(check(threshold, &text).status, Status::Fail, "{threshold}");
     }
     let too_old = check("flow_failures.too_old == 0", &text);
     assert_eq!(too_old.doubt, Some(Doubt::NotGuaranteed));
@@ -257,7 +260,7 @@ for = "20s"
 
 #[test]
 fn wrong_labels_are_refused() {
-    for (goal, message) in [
+    for (threshold, message) in [
         (
             "flow_failures{client=visitor} < 1%",
             "has no client with steps named `visitor`",
@@ -277,23 +280,24 @@ fn wrong_labels_are_refused() {
         ),
         ("broken flows < 1%", "write it as `flow_failures`"),
     ] {
-        let said = lab::try_load(&format!("require = ['{goal}']\n{CACHED_SITE}"), "").unwrap_err();
+        let said =
+            lab::try_load(&format!("require = ['{threshold}']\n{CACHED_SITE}"), "").unwrap_err();
         assert!(said.contains(message), "{said}");
     }
 }
 
 #[track_caller]
-fn why_no_result(goal: &str, text: &str) -> String {
-    let scenario = lab::load(&format!("require = ['{goal}']\n{text}"));
+fn why_no_result(threshold: &str, text: &str) -> String {
+    let scenario = lab::load(&format!("require = ['{threshold}']\n{text}"));
     let case = &scenario.cases[0];
-    why_no_value(case, &case.goals[0].selection).expect("there is a reason")
+    why_no_value(case, &case.thresholds[0].selection).expect("there is a reason")
 }
 
 #[test]
-fn goals_without_a_result_say_why() {
-    for goal in ["flow_failures < 1%", "flow_time.p99 < 1s"] {
+fn thresholds_without_a_result_say_why() {
+    for threshold in ["flow_failures < 1%", "flow_time.p99 < 1s"] {
         assert_eq!(
-            why_no_result(goal, SMALL),
+            why_no_result(threshold, SMALL),
             "no client has `steps`, so there are no flows"
         );
     }

@@ -9,6 +9,6 @@
 mod cost;
 mod coverage;
 mod flows;
-mod goals;
 mod percentiles;
 mod sampling;
+mod thresholds;

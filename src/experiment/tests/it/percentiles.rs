@@ -12,10 +12,10 @@ use edgelag_test_support::scenario_text::scenario;
 
 const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
 
-fn summarise(text: &str, settings: &[String]) -> Summary {
+fn summarize(text: &str, settings: &[String]) -> Summary {
     let scenario = load_with(text, settings);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
-    experiment::summarise(&outcomes.expect("one thread starts"))
+    experiment::summarize(&outcomes.expect("one thread starts"))
 }
 
 fn contains(estimate: Estimate, value: f64) -> bool {
@@ -79,7 +79,7 @@ fn a_percentile_does_not_depend_on_the_duration() {
     "#;
 
     for duration in ["20min", "200min"] {
-        let summary = summarise(text, &[format!("duration={duration}")]);
+        let summary = summarize(text, &[format!("duration={duration}")]);
         let p99 = summary.find("last", "read", "staleness", "p99").unwrap();
         assert!(
             (p99.value - 55.76).abs() < 1.5 && contains(p99, 55.76),
@@ -147,11 +147,11 @@ fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
         ("write", "p90"),
         ("write", "p99"),
     ];
-    let long_run = summarise(EIGHT_CITIES, &["seed=0".into(), "duration=9004s".into()]);
+    let long_run = summarize(EIGHT_CITIES, &["seed=0".into(), "duration=9004s".into()]);
 
     let mut covered: BTreeMap<(&str, &str), u32> = BTreeMap::new();
     for seed in 1..=RUNS {
-        let summary = summarise(EIGHT_CITIES, &[format!("seed={seed}")]);
+        let summary = summarize(EIGHT_CITIES, &[format!("seed={seed}")]);
         for (op, stat) in PERCENTILES {
             let truth = long_run.find("kv", op, "latency", stat).unwrap().value;
             let estimate = summary.find("kv", op, "latency", stat).unwrap();

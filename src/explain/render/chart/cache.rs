@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, Time};
 use edgelag_report::charts::Tone;
-use edgelag_report::text::format::capitalised;
+use edgelag_report::text::format::capitalized;
 use edgelag_sim::oracle::{AnswerSource, Cause};
 use edgelag_sim::{StepKind, Tier};
 
@@ -121,7 +121,7 @@ impl Cache {
         let held_until = served_expired.unwrap_or(valid_until);
 
         let name = format!("{kind} in {}", draft.city(self.at));
-        draft.begin_lane(capitalised(&name));
+        draft.begin_lane(capitalized(&name));
         draft.old_value(self.stored..valid_until);
         self.add_later_entries(draft, valid_until, held_until);
 

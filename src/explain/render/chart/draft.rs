@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use edgelag_base::{LocationIx, Time};
 use edgelag_report::charts::Tone;
-use edgelag_report::text::format::capitalised;
+use edgelag_report::text::format::capitalized;
 use edgelag_report::text::names::city;
 
 use super::sheet::{Sheet, duration};
@@ -92,7 +92,7 @@ impl<'a> Draft<'a> {
         )
     }
 
-    pub(super) fn when_capitalised(&self, time: Time) -> String {
-        capitalised(&self.when(time))
+    pub(super) fn when_capitalized(&self, time: Time) -> String {
+        capitalized(&self.when(time))
     }
 }

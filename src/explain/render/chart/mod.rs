@@ -114,7 +114,7 @@ fn add_read(draft: &mut Draft) {
 
     let mut text = format!(
         "{}, a reader in {reader} {action} {}.",
-        draft.when_capitalised(read.begun),
+        draft.when_capitalized(read.begun),
         draft.the_old_value()
     );
     if let Some(location) = served_elsewhere(&context) {

@@ -79,7 +79,7 @@ fn print_summary(csv: &str) -> Result<(), CliError> {
     for (location, reads) in &locations {
         text.push_str(&summary_of(location, reads));
     }
-    text.push_str("Intervals: 95 % confidence\n");
+    text.push_str("Intervals: 95% confidence\n");
     print(&text)
 }
 

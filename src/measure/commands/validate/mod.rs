@@ -37,7 +37,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
 
     let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
-    let places = places(&args.place);
+    let places = places(&args.location);
     let mut locator = Locator::new(case, &places);
 
     let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args

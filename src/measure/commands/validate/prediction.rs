@@ -20,7 +20,7 @@ pub(super) struct Prediction {
 /// Translates the names of places in measurements into the locations of a case.
 pub(super) struct Locator<'a> {
     case: &'a Case,
-    /// The values of `--place`.
+    /// The values of `--location`.
     places: &'a Places,
     /// The keys of `places` that it was asked for.
     located: BTreeSet<&'a str>,
@@ -35,7 +35,7 @@ impl<'a> Locator<'a> {
         }
     }
 
-    /// A warning for each `--place` that nothing has needed so far: probably a typing error.
+    /// A warning for each `--location` that nothing has needed so far: probably a typing error.
     pub(super) fn warnings(&self) -> Vec<String> {
         unused_places(self.places, &self.located)
     }
@@ -55,7 +55,7 @@ impl<'a> Locator<'a> {
 
         Err(
             CliError::user(format!("the scenario has no location `{name}`")).with_help(format!(
-                "name one of its locations: --place '{name}=LOCATION'"
+                "name one of its locations: --location '{name}=LOCATION'"
             )),
         )
     }

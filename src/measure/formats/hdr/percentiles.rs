@@ -48,7 +48,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     // Counts would pass for all samples, and the tail would be missing.
     if table.highest_share < 1.0 {
-        let reason = "its table of percentiles ends before 100 %";
+        let reason = "its table of percentiles ends before 100%";
         return Err(Defect::Invalid(reason.to_owned()));
     }
 

@@ -49,7 +49,7 @@ struct ArenaNode {
     /// The id of the [`List`] that contains the object.
     list_id: u8,
     /// Whether the object is cached. If not, the slot is free or holds a *ghost*: a record of an
-    /// evicted object, by which a policy recognises the object when it returns.
+    /// evicted object, by which a policy recognizes the object when it returns.
     is_cached: bool,
     /// The part of the cache's limit that the object uses.
     weight: u64,

@@ -75,7 +75,7 @@ impl Lfu {
         index
     }
 
-    /// Makes two groups neighbours; `None` is an end of the list.
+    /// Makes two groups neighbors; `None` is an end of the list.
     fn link(&mut self, lower: Option<GroupIx>, higher: Option<GroupIx>) {
         match lower {
             Some(lower) => self.group_mut(lower).higher = higher,

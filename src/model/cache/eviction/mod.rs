@@ -26,12 +26,13 @@ edgelag_base::named! {
     pub enum EvictionSpec {
         /// First in, first out: evicts the object that was stored first.
         Fifo = "fifo",
-        /// Least recently used: evicts the object whose last use is longest ago.
+        /// Evicts the least recently used object.
         Lru = "lru",
-        /// Least frequently used: evicts the object with the fewest uses since it was stored. In a tie,
-        /// it evicts the object that reached this count first.
+        /// Least frequently used: evicts the object with the fewest uses since it was stored. In a
+        /// tie, it evicts the object that reached this count first.
         Lfu = "lfu",
-        /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI 2024).
+        /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI
+        /// 2024).
         Sieve = "sieve",
         /// S3-FIFO: a small queue filters objects before the main queue (SOSP 2023).
         S3Fifo = "s3-fifo",

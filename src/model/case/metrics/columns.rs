@@ -10,7 +10,7 @@ use crate::case::Break;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
-/// What a row is about: the column `op` of tables, and the label `op` of goals.
+/// What a row is about: the column `op` of tables, and the label `op` of thresholds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OpLabel {
     /// All operations together, or none in particular. For costs, the whole bill.
@@ -39,7 +39,7 @@ impl OpLabel {
         }
     }
 
-    /// The name in files and goals; `*` for all.
+    /// The name in files and thresholds; `*` for all.
     pub const fn name(self) -> &'static str {
         match self {
             OpLabel::All => "*",

@@ -1,5 +1,5 @@
-//! The metrics of `summary.csv`: meaning, unit, statistics and range. Goals, confidence bounds,
-//! `edgelag list metrics`, the page and the README use this table.
+//! The metrics of `summary.csv`: meaning, unit, statistics and range. Thresholds, confidence
+//! bounds, `edgelag list metrics`, the page and the README use this table.
 
 mod columns;
 mod conditions;
@@ -81,7 +81,7 @@ pub struct Metric {
     /// Unit of its values.
     pub unit: MetricUnit,
     /// Statistics over all locations; empty if it exists only for single locations. The first one
-    /// is the default in goals.
+    /// is the default in thresholds.
     pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [Stat],
@@ -114,7 +114,7 @@ impl Metric {
         METRICS.iter().find(|metric| metric.name == name)
     }
 
-    /// The statistics for a location, or for all. The first one is the default in goals.
+    /// The statistics for a location, or for all. The first one is the default in thresholds.
     pub fn stats_at(&self, location: Option<&str>) -> &'static [Stat] {
         if location.is_some() || self.stats.is_empty() {
             self.at_locations

@@ -11,7 +11,7 @@ use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
 use super::{Better, Harm, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
 use crate::price::CostItem;
 
-// Statistics. The first one of a list is the default in goals.
+// Statistics. The first one of a list is the default in thresholds.
 const RATE: &[Stat] = &[Rate];
 const MEAN: &[Stat] = &[Mean];
 const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
@@ -262,8 +262,9 @@ impl Metric {
 }
 
 /// Declares the table of metrics, and an enum with a variant for each. The documentation of a
-/// variant is made from the meaning and the unit, so `.means(…)` must follow the label. `.requires(…)` and
-/// `.tested_by(…)` must follow, because a wrong default would let an untested threshold pass.
+/// variant is made from the meaning and the unit, so `.means(…)` must follow the label.
+/// `.requires(…)` and `.tested_by(…)` must follow, because a wrong default would let an untested
+/// threshold pass.
 macro_rules! metrics {
     ($(
         $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
@@ -351,7 +352,7 @@ metrics! {
     StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
         .labeled("stale reads")
         .means(
-            "Share of answered reads that are stale: a newer write had committed before the read \
+            "Share of successful reads that are stale: a newer write had committed before the read \
              started"
         )
         .requires(Nothing)
@@ -360,7 +361,7 @@ metrics! {
 
     NotFound = all_locations_only("not_found", Number, RATE, READ)
         .labeled("not-found reads")
-        .means("Share of answered reads that found no value")
+        .means("Share of successful reads that found no value")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .in_phases(RATE)
@@ -369,7 +370,7 @@ metrics! {
 
     AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
         .labeled("uncommitted reads")
-        .means("Share of answered reads that returned a write before it had committed")
+        .means("Share of successful reads that returned a write before it had committed")
         .requires(Nothing)
         .tested_by(Writes)
         .independent_events(Writes),
@@ -395,7 +396,7 @@ metrics! {
 
     Latency = all_locations_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .labeled("latency")
-        .means("Time from the intended start of an operation at the client to its answer")
+        .means("Time from the intended start of an operation at the client to its response")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .in_phases(LATENCIES)
@@ -423,7 +424,7 @@ metrics! {
     HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
         .labeled("hit ratio")
         .means(
-            "Share of reads that the first tier of caches answered from an entry: the local caches, \
+            "Share of reads that hit the first cache tier: the local caches, \
              or else the edge caches"
         )
         .requires(Caches)
@@ -441,7 +442,7 @@ metrics! {
 
     EdgeHitRatio = all_and_each_location("edge_hit_ratio", Number, RATE, READ)
         .labeled("edge hit ratio")
-        .means("Share of the misses of local caches that edge caches answered from an entry")
+        .means("Share of local cache misses that hit an edge cache")
         .requires(EdgeBehindLocal)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -450,7 +451,7 @@ metrics! {
 
     UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
         .labeled("upper-tier hit ratio")
-        .means("Share of requests to the upper tier that were answered from an entry")
+        .means("Share of upper-tier requests that were hits")
         .requires(UpperTier)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -478,7 +479,7 @@ metrics! {
 
     OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
         .labeled("origin bandwidth")
-        .means("Bytes of the answers of replicas to reads, per second, without late answers")
+        .means("Bytes per second that replicas returned for reads, excluding late responses")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -486,7 +487,7 @@ metrics! {
 
     Polls = all_locations_only("polls", PerSecond, RATE, READ)
         .labeled("polls")
-        .means("Requests that timers sent to the replicas to ask for news, per second")
+        .means("Polling requests to the replicas, per second")
         .requires(Polling)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -516,7 +517,7 @@ metrics! {
 
     ReadWait = all_and_each_location("read_wait", Seconds, MEAN, READ)
         .labeled("read wait")
-        .means("Mean time for which the reads of `waiting_reads` waited, until answer or timeout")
+        .means("Mean wait of `waiting_reads`, until a response or timeout")
         .requires(LeaderOrTokens)
         .tested_by(AnyTraffic)
         .less_is_better(),
@@ -630,7 +631,7 @@ metrics! {
 
     Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
         .labeled("monthly cost")
-        .means("Cost of a month of 30 days with the measured load")
+        .means("Cost of 30 days at the measured load")
         .requires(Price)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -638,7 +639,7 @@ metrics! {
 
     ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
         .labeled("byte hit ratio")
-        .means("Share of the bytes requested from edge caches that were answered from entries")
+        .means("Share of the bytes requested from edge caches that were hits")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
         .counts_traffic()
@@ -710,7 +711,7 @@ metrics! {
     LongestOutage = all_locations_only("longest_outage", Seconds, &[Max, P50], READ_OR_WRITE)
         .labeled("longest outage")
         .means(
-            "Longest time in which the clients of a location asked and got no answer; only with \
+            "Longest time that a location's clients got no response; only with \
              faults or peaks"
         )
         .requires(Incidents)
@@ -774,14 +775,14 @@ metrics! {
 
     FlowTime = of_flows("flow_time", Seconds, FLOW_TIMES)
         .labeled("flow time")
-        .means("Time from the start of an unbroken flow to its end, with delays and retries")
+        .means("Time from the start of a successful flow to its end, with delays and retries")
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
     FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
         .labeled("flow retries")
-        .means("Number of times that an unbroken flow repeated a step")
+        .means("Number of times that a successful flow repeated a step")
         .requires(FlowRetries)
         .tested_by(AnyTraffic)
         .independent_events(Changes)
@@ -797,7 +798,7 @@ metrics! {
 
     FlowChanges = of_flows("flow_changes", PerSecond, RATE)
         .labeled("flow changes")
-        .means("Changes per second that could have broken a flow; `n` is their number")
+        .means("Changes per second that could have caused a flow to fail; `n` is their number")
         .requires(FlowChanges)
         .tested_by(AnyTraffic),
 }

@@ -4,8 +4,8 @@
 //! none of which changes what happens to a simulated key:
 //!
 //! - **Keys.** The ranks are cut into *strata*. One key is drawn from each, and counts for all.
-//! - **Time.** The duration is cut into periods. One *sampling window* of each is measured, and counts for
-//!   the whole period.
+//! - **Time.** The duration is cut into periods. One *sampling window* of each is measured, and
+//!   counts for the whole period.
 //! - **Hot reads.** Reads of popular keys that would change nothing are *thinned*: they arrive n
 //!   times less often, and count n times.
 //!
@@ -79,7 +79,7 @@ impl Sample {
 pub struct SampledNamespace {
     /// The position of its strata in [`Sample::items`].
     pub items: usize,
-    /// The number of neighbouring keys that form an item, and are drawn together; at least 1.
+    /// The number of neighboring keys that form an item, and are drawn together; at least 1.
     pub keys_per_item: u32,
     /// The rate per second to which the reads of a hot key by one population are thinned, over all
     /// its locations. A key is hot if it has twice this rate.
@@ -206,7 +206,7 @@ impl Case {
         let mut keys = 0;
         for namespace in &self.namespaces {
             if namespace.change_stream.is_none() {
-                keys += namespace.catalogue.count() as u64;
+                keys += namespace.catalog.count() as u64;
             }
         }
         keys

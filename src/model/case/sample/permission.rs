@@ -197,7 +197,7 @@ impl Case {
             None => stream.process.is_steady(),
         };
 
-        let has_all_values = |it: &Namespace| it.catalogue.existing().as_f64() == 1.0;
+        let has_all_values = |it: &Namespace| it.catalog.existing().as_f64() == 1.0;
         let removes_values =
             |it: &Population| it.expires.is_some() || it.mix.share(OpKind::Delete) > 0.0;
 
@@ -348,7 +348,7 @@ impl Case {
         let policy = &namespace.policy;
 
         // Such a read waits for all earlier commits. In a sample, hardly any would wait.
-        if policy.reads_at_synchronised_followers() {
+        if policy.reads_at_synchronized_followers() {
             return true;
         }
 

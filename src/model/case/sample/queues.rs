@@ -210,8 +210,8 @@ impl<'a> QueueRules<'a> {
             return 0.0;
         };
 
-        let catalogues = self.case.namespaces.iter().map(|it| &it.catalogue);
-        let variances = catalogues.map(|it| it.size_of_a_byte() / it.mean_size().max(1.0) - 1.0);
+        let catalogs = self.case.namespaces.iter().map(|it| &it.catalog);
+        let variances = catalogs.map(|it| it.size_of_a_byte() / it.mean_size().max(1.0) - 1.0);
         (variances.fold(0.0, f64::max) / self.case.simulated_keys() as f64).sqrt()
     }
 
@@ -396,7 +396,7 @@ impl Case {
 
     /// The largest share that one key has among the operations of any clients of a namespace.
     pub fn share_of_hottest_key(&self, index: NamespaceIx, kind: OpKind) -> f64 {
-        let usual = self.namespaces[index].catalogue.popularity();
+        let usual = self.namespaces[index].catalog.popularity();
         let share = |clients: &Population| {
             let own = clients.keys_for(kind).map(|keys| &keys.popularity);
             own.unwrap_or(usual).share(KeyId(0), Time::ZERO)

@@ -26,7 +26,7 @@ pub(crate) struct HintsSpec {
     pub(crate) window: Option<Duration>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
     /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
-    /// for the acknowledgement.
+    /// for the acknowledgment.
     #[serde(default = "defaults::seconds::<10>")]
     pub(crate) retry: Duration,
 }

@@ -1,6 +1,6 @@
-//! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modelled
-//! by PBS (Bailis et al., VLDB 2012). A write commits when W acknowledgements have reached the
-//! coordinator; [`Scope`] says which acknowledgements count. Reads change replicas only through
+//! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modeled
+//! by PBS (Bailis et al., VLDB 2012). A write commits when W acknowledgments have reached the
+//! coordinator; [`Scope`] says which acknowledgments count. Reads change replicas only through
 //! read repair.
 //!
 //! The N replicas that store a key are its *home replicas*. In a sloppy quorum, a *stand-in* takes
@@ -41,7 +41,7 @@ pub struct QuorumSizes {
     pub n: u16,
     /// The number of responses that a read waits for.
     pub r: u16,
-    /// The number of acknowledgements that a write waits for.
+    /// The number of acknowledgments that a write waits for.
     pub w: u16,
 }
 
@@ -205,7 +205,7 @@ impl Quorum {
             .is_some_and(ContactsSpec::forgets_deletes)
     }
 
-    /// Whether every write goes to all replicas and waits for any W acknowledgements, and every
+    /// Whether every write goes to all replicas and waits for any W acknowledgments, and every
     /// read takes one round.
     pub(super) fn is_isolable(&self) -> bool {
         self.read_plan().path() == ReadPath::Collected
@@ -285,7 +285,7 @@ impl Quorum {
         write.responded.insert(by);
 
         let Some(regions) = &self.pool.regions else {
-            context.count_acknowledgement(write, self.w);
+            context.count_acknowledgment(write, self.w);
             return;
         };
         if regions.is_write_quorum(write.responded, self.w, write, context.placement) {

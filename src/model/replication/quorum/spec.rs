@@ -21,7 +21,7 @@ pub struct QuorumSpec {
     /// R, the number of responses that a read waits for; 1 to N. By default a majority of N, or of
     /// a region with `scope`.
     pub(super) r: Option<u16>,
-    /// W, the number of acknowledgements that a write waits for; 1 to N. By default a majority, as
+    /// W, the number of acknowledgments that a write waits for; 1 to N. By default a majority, as
     /// for `r`.
     pub(super) w: Option<u16>,
     /// Which node coordinates an operation; default `nearest`.

@@ -4,7 +4,7 @@ use edgelag_base::{RngStream, Time};
 use edgelag_model::workload::PopularitySpec;
 
 /// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s).
-/// Neighbours are pooled until at least 1,000 are expected.
+/// Neighbors are pooled until at least 1,000 are expected.
 #[test]
 fn keys_follow_the_law_of_zipf() {
     const DRAWS: u32 = 10_000_000;

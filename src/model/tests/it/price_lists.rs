@@ -95,12 +95,12 @@ fn ec2_has_its_published_prices() {
     assert_price("ec2-m5", Storage, 0.0, 242.0 * GB, 19.36);
 }
 
-/// A catalogue with 40,000 operations/s, 3 % of them writes, of 2 kB in three regions
+/// A catalog with 40,000 operations/s, 3% of them writes, of 2 kB in three regions
 /// (aws.amazon.com/dynamodb/pricing/on-demand, 2026-09-11). In 2,592,000 s these are 100,569.6
 /// million reads of half a unit at 0.125 USD, which cost 6,285.60 USD, and 3,110.4 million writes
 /// of two units at 0.625 USD in each region: 11,664 USD.
 #[test]
-fn a_catalogue_at_dynamodb() {
+fn a_catalog_at_dynamodb() {
     let price = price_lists()["dynamodb-global-tables"]
         .price
         .with_defaults_from(None);

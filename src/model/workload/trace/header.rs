@@ -47,7 +47,7 @@ pub(super) struct ColumnLayout {
     pub(super) expires: Option<usize>,
     /// The number of fields that each row must have.
     pub(super) count: usize,
-    /// The names of unused columns; empty if the file has no recognisable header.
+    /// The names of unused columns; empty if the file has no recognizable header.
     pub(super) unused_columns: Vec<String>,
 }
 

@@ -63,7 +63,7 @@ pub(super) struct HttpLog {
 }
 
 impl HttpLog {
-    /// Recognises a log by the current line, which is the first. `None` for any other file.
+    /// Recognizes a log by the current line, which is the first. `None` for any other file.
     ///
     /// # Errors
     /// It is a log of CloudFront without the necessary fields.

@@ -58,7 +58,7 @@ enum TraceFormat {
 }
 
 impl TraceFormat {
-    /// Recognises the format by the current line, which is the first.
+    /// Recognizes the format by the current line, which is the first.
     fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, Problem> {
         let spec = &reader.spec;
         let Some(log) = HttpLog::open(lines)? else {

@@ -18,7 +18,7 @@ use crate::charts::{Chart, Plot, Tone};
 use crate::summary::names::{CaseGrid, series_name, setting_name, with_space_before_unit};
 use crate::summary::sheet::{Role, Series};
 use crate::summary::{Mark, unbroken};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 
 pub(super) const NAMES: [&str; 3] = ["comparison-1", "comparison-2", "comparison-3"];
 
@@ -184,7 +184,10 @@ fn curve(source: &Source, name: &str, series: &Series, sweep: &Sweep) -> Chart {
         if let Some(value) = source.cell(series, case)
             && !source.is_forbidden(case)
         {
-            let is_beyond = matches!(series.role, Role::Threshold(goal) if !value.number.is_some_and(|it| goal.allows(it)));
+            let is_beyond = matches!(
+                series.role,
+                Role::Threshold(threshold) if !value.number.is_some_and(|it| threshold.allows(it))
+            );
             let misses = is_beyond && series.cells[case].status != Some(Status::Pass);
             points.push(SettingPoint {
                 at: number,
@@ -206,7 +209,7 @@ fn curve(source: &Source, name: &str, series: &Series, sweep: &Sweep) -> Chart {
         ),
         subtitle: source.subtitle(hint.as_slice(), points.len()),
         plot: Plot::Setting(Setting {
-            name: capitalised(&sweep.setting),
+            name: capitalized(&sweep.setting),
             quantity: Quantity::new(series.figure().unit()),
             tone: Tone::new(series.figure()),
             limit: source.limit(&series.selection),
@@ -282,7 +285,7 @@ pub(super) fn bars<'g>(
     let grouped =
         cases.sorted_by_key(|&case| (!group(case).is_empty(), groups.get_index_of(group(case))));
     let bars = grouped.map(|case| Bar {
-        group: capitalised(group(case)),
+        group: capitalized(group(case)),
         name: unbroken(&source.run.names.name(case)),
         value: source.cell(series, case),
         remark: remark(source, series, case).unwrap_or_default(),
@@ -331,7 +334,7 @@ fn remark(source: &Source, series: &Series, case: usize) -> Option<String> {
 fn subtitle(source: &Source, series: &Series, hint: Option<&str>, shown_cases: usize) -> String {
     let limit = source
         .limit(&series.selection)
-        .map(|it| capitalised(&it.label) + ".");
+        .map(|it| capitalized(&it.label) + ".");
     source.subtitle(
         &limit.as_deref().into_iter().chain(hint).collect_vec(),
         shown_cases,

@@ -16,7 +16,7 @@ use crate::charts::lines::{Domain, Facet, LAST_QUANTILE, LegendEntry, Line, Line
 use crate::charts::values::{Quantity, Sample, Value, bounds, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::labels::cause_label;
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::{percent, range};
 
 pub(super) const STALENESS: &str = "staleness";
@@ -252,7 +252,7 @@ pub(super) fn causes(source: &Source) -> Option<Chart> {
     }
 
     let bars = causes.into_iter().map(|point| Bar {
-        name: capitalised(cause_label(point.cause)),
+        name: capitalized(cause_label(point.cause)),
         value: point.of_stale.as_ref().map(share),
         ..Bar::default()
     });

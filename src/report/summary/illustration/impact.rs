@@ -20,7 +20,7 @@ use crate::charts::values::Value;
 use crate::summary::names::clients;
 use crate::summary::setup::{fault_in_words, policy_in_words};
 use crate::summary::text::list;
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 
 const MAX_FAULTS: usize = 4;
 const MAX_NAMESPACES: usize = 4;
@@ -149,7 +149,7 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
     let groups = groups(exposures);
     let rows = exposures.iter().map(|it| ImpactRow {
         name: source.name(it.candidate, &it.namespace.name),
-        caption: capitalised(&policy_in_words(it.results.case, it.namespace)),
+        caption: capitalized(&policy_in_words(it.results.case, it.namespace)),
         outcomes: groups
             .iter()
             .map(|(_, locations)| it.outcomes(source, locations))
@@ -173,7 +173,7 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
     });
 
     let period = Period::Incident(exposures[0].fault.name.clone());
-    let mut when = capitalised(&source.run.incidents.when(&period).unwrap_or_default());
+    let mut when = capitalized(&source.run.incidents.when(&period).unwrap_or_default());
     let concurrent = exposures[0].concurrent_incidents();
     if !concurrent.is_empty() {
         when += &format!(", which overlaps with {}", list(&concurrent));
@@ -182,7 +182,7 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
     let cases = exposures.iter().map(|it| it.candidate).unique().count();
 
     Impact {
-        title: capitalised(title),
+        title: capitalized(title),
         subtitle: source.subtitle(&[&when], cases),
         groups: described.collect(),
         rows: rows.collect(),

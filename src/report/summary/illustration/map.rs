@@ -15,7 +15,7 @@ use crate::charts::map::{ALWAYS_LABELED, Component, Link, LinkKind, Map, MapLoca
 use crate::charts::{Chart, Plot};
 use crate::summary::names::{clients, replica_locations};
 use crate::summary::sheet::Role;
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::names::city;
 
 pub(super) const NAME: &str = "map";
@@ -101,7 +101,7 @@ pub(super) fn with_results(source: &Source) -> Chart {
         map.add_values(source, case, &selection);
         sentences.push(format!(
             "{} at each location.",
-            capitalised(&source.title_by_location(&selection))
+            capitalized(&source.title_by_location(&selection))
         ));
         if map.locations.len() > ALWAYS_LABELED {
             sentences.push("Labels favor replicas and high values.".to_owned());

@@ -16,7 +16,7 @@ use crate::summary::setup::{cache_rules, policy_in_words, rate};
 use crate::summary::sheet::{Role, Sheet};
 use crate::summary::text::counted;
 use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::{limit, percent};
 
 /// As many as fit in one row.
@@ -75,7 +75,7 @@ pub(super) fn tiles(source: &Source) -> Vec<Tile> {
         let value = cell.value.as_ref().ok();
 
         tiles.push(Tile {
-            label: capitalised(&run.title(&cell.selection, value)),
+            label: capitalized(&run.title(&cell.selection, value)),
             value: Value {
                 text: run.cell_text(cell),
                 ..source.cell(&series, 0).unwrap_or_default()
@@ -83,7 +83,7 @@ pub(super) fn tiles(source: &Source) -> Vec<Tile> {
             mark: cell.status.map(Mark::from),
             change: None,
             threshold: match series.role {
-                Role::Threshold(goal) => Some(limit(goal)),
+                Role::Threshold(threshold) => Some(limit(threshold)),
                 _ => None,
             },
         });
@@ -142,7 +142,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
         };
 
         let cache = Stop {
-            name: format!("{} caches", capitalised(tier.name())),
+            name: format!("{} caches", capitalized(tier.name())),
             details: format!(
                 "{} · hit ratio {}",
                 cache_rules(rules),
@@ -219,6 +219,6 @@ pub(super) fn by_location(source: &Source) -> Option<Table> {
     let titles = metrics
         .iter()
         .map(|&(figure, _)| source.title_by_location(&figure.into()));
-    let columns = titles.map(|it| TableColumn::titled(capitalised(&it)));
+    let columns = titles.map(|it| TableColumn::titled(capitalized(&it)));
     (rows.len() > 1).then(|| Table::new(columns.collect(), rows))
 }

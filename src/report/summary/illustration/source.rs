@@ -3,13 +3,13 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{CaseResults, Curves, FigureValue};
-use edgelag_model::case::{Better, Case, Cities, Figure, Goal, Selection, Unit};
+use edgelag_model::case::{Better, Case, Cities, Figure, Selection, Threshold, Unit};
 use edgelag_scenario::text::escape;
 
 use crate::charts::values::{Limit, Value, bounds, for_drawing};
 use crate::summary::sheet::{Series, Sheet};
 use crate::summary::{DecidedRun, Extent, tables};
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::limit;
 
 pub(super) struct Source<'a> {
@@ -158,7 +158,7 @@ impl<'a> Source<'a> {
     }
 
     pub(super) fn title(&self, selection: &Selection) -> String {
-        capitalised(&self.run.title(selection, None))
+        capitalized(&self.run.title(selection, None))
     }
 
     /// The name of a metric whose values are those of single locations. Some of these cover the
@@ -208,19 +208,22 @@ impl<'a> Source<'a> {
 
     /// The threshold on a metric; of several, the one that the most cases fail.
     pub(super) fn limit(&self, selection: &Selection) -> Option<Limit> {
-        let failures = |goal: &&Goal| {
+        let failures = |threshold: &&Threshold| {
             let values = self.values(selection);
-            values.filter(|value| !goal.allows(value.value())).count()
+            values
+                .filter(|value| !threshold.allows(value.value()))
+                .count()
         };
 
-        let goals = self.run.goals.iter().copied().rev();
-        let of_figure = goals.filter(|goal| goal.selection == *selection && goal.limit.is_finite());
-        let goal = of_figure.max_by_key(failures)?;
+        let thresholds = self.run.thresholds.iter().copied().rev();
+        let of_figure = thresholds
+            .filter(|threshold| threshold.selection == *selection && threshold.limit.is_finite());
+        let threshold = of_figure.max_by_key(failures)?;
 
         Some(Limit {
-            at: goal.limit,
-            is_minimum: goal.operator.sets_minimum(),
-            label: format!("must be {}", limit(goal)),
+            at: threshold.limit,
+            is_minimum: threshold.operator.sets_minimum(),
+            label: format!("must be {}", limit(threshold)),
         })
     }
 

@@ -12,7 +12,7 @@ use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
 use crate::charts::values::{Quantity, Sample, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::sample::omits_time;
-use crate::text::format::capitalised;
+use crate::text::format::capitalized;
 use crate::text::numbers::exact_time;
 
 pub(super) const FAILURES: &str = "timeline";
@@ -98,7 +98,7 @@ fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> C
 
     Chart {
         name: name.to_owned(),
-        title: capitalised(&subjects.dedup().join(" and ")) + " over time",
+        title: capitalized(&subjects.dedup().join(" and ")) + " over time",
         subtitle: subtitle(source, cases),
         plot: Plot::Lines(Lines {
             x: Domain::SecondsOfTrial,

@@ -29,7 +29,7 @@ const AWKWARD_TEXTS: [&str; 12] = [
     "",
     " ",
     "4.8 ms",
-    "<0.01 %",
+    "<0.01%",
     "Johannesburg",
     "</text><script>alert(1)</script>",
     "\"'&amp;]]><!--",

@@ -44,7 +44,7 @@ fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &[r#"namespace.kv.cache.edge.ttl="3s""#.to_owned()]);
     let look = |outcomes: &[CaseTrials]| Update {
         trials: outcomes[0].numbers.clone(),
-        summary: experiment::summarise_overall(outcomes),
+        summary: experiment::summarize_overall(outcomes),
     };
     let (updates, outcomes) = seen(&scenario, 2, look);
 

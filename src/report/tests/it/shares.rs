@@ -77,7 +77,7 @@ fn shares_lie_between_0_and_1_and_within_their_intervals() {
     assert!(shares > 10_000, "{shares}");
 }
 
-/// Three scenarios that once exceeded 100 %: increments kept of 413 %, because only one of two
+/// Three scenarios that once exceeded 100%: increments kept of 413%, because only one of two
 /// replicas had the writes, and lost updates that had committed during the warm-up.
 #[test]
 fn shares_that_once_exceeded_1() {
@@ -180,7 +180,7 @@ fn each_operation_is_either_answered_or_failed() {
 
 /// The number of failures.
 fn assert_all_have_ended(sample: &Sample) -> usize {
-    let summary = experiment::summarise(&sample.run(1));
+    let summary = experiment::summarize(&sample.run(1));
     let history = first_history(sample.case());
 
     let mut all_failed = 0;

@@ -123,7 +123,7 @@ impl<'c> CachedReads<'c> {
     ) -> BTreeMap<LocationIx, f64> {
         let popularity = match &self.clients.read_keys {
             Some(keys) => &keys.popularity,
-            None => self.namespace.catalogue.popularity(),
+            None => self.namespace.catalog.popularity(),
         };
         let share = popularity.share(key, Time::ZERO);
 
@@ -202,7 +202,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
     // Only whether a version is a delete matters here, not its number.
     let value = Version::present(0);
     let not_found = Version::absent(0);
-    let absent_share = 1.0 - namespace.catalogue.existing().as_f64();
+    let absent_share = 1.0 - namespace.catalog.existing().as_f64();
 
     if absent_share < 1.0 && !shares_fetch(rules, value) {
         return Some(UnstoredKey {
@@ -212,7 +212,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
     }
     if absent_share > 0.0 && !shares_fetch(rules, not_found) {
         // If one key in n is absent, the most popular absent key is on average the n-th key.
-        let rank = ((1.0 / absent_share) as u32).min(namespace.catalogue.count() as u32);
+        let rank = ((1.0 / absent_share) as u32).min(namespace.catalog.count() as u32);
         return Some(UnstoredKey {
             key: KeyId(rank - 1),
             answer: "\"not found\"",

@@ -12,13 +12,14 @@ use crate::check::faults::has_replica_at;
 use crate::check::warnings::Warning;
 
 /// A fault counts as rare if it is expected fewer times than this in a whole run. With 3 expected
-/// occurrences, 5 % of the runs (e⁻³) still have none.
+/// occurrences, 5% of the runs (e⁻³) still have none.
 const FEW_OCCURRENCES: f64 = 3.0;
 
 /// A cloud region within this distance of a failed site is probably in the same city.
 const SAME_CITY_KM: f64 = 60.0;
 
-/// Warns of faults that hardly show in the results. Goals on them would pass for the wrong reason.
+/// Warns of faults that hardly show in the results. Thresholds on them would pass for the wrong
+/// reason.
 pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
     let mut warnings = rare_faults(case);
     warnings.extend(lost_disks_without_replicas(case));
@@ -121,7 +122,7 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
             for up in &spared_regions {
                 if are_in_same_city(down, up) {
                     texts.insert(format!(
-                        "fault `{name}` leaves {up} up, in the same place as {down}; for both: \
+                        "fault `{name}` leaves {up} up, in the same location as {down}; for both: \
                          at = [\"{down}\", \"{up}\"]",
                         name = fault.name,
                         down = down.name,

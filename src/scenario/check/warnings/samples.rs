@@ -49,11 +49,14 @@ fn refill_of(namespace: &Namespace) -> Option<&'static str> {
     }
 }
 
-/// Whether a goal or the objective is about the mean or a percentile of `staleness`.
+/// Whether a threshold or the objective is about the mean or a percentile of `staleness`.
 fn asks_for_usual_staleness(case: &Case) -> bool {
-    let of_goals = case.goals.iter().map(|goal| goal.selection.figure);
+    let of_thresholds = case
+        .thresholds
+        .iter()
+        .map(|threshold| threshold.selection.figure);
     let of_objective = case.objective.iter().map(|it| it.selection.figure);
-    of_goals
+    of_thresholds
         .chain(of_objective)
         .any(|figure| matches!(figure, Figure::Staleness(_)) && !figure.is_maximum())
 }

@@ -110,7 +110,7 @@ fn is_or_are(count: u64) -> &'static str {
     if count == 1 { "is" } else { "are" }
 }
 
-/// Warns if more than 1 % of the rows bring their own TTL.
+/// Warns if more than 1% of the rows bring their own TTL.
 fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
     let TraceCounts { rows, with_ttl, .. } = *counts;
     if with_ttl * 100 <= rows {

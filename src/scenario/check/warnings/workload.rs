@@ -43,7 +43,7 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
     Some(Warning {
         subject: format!("written keys of {name}"),
         text: format!(
-            "clients `{name}` write mostly the keys that are read most: {percent:.0} % of their \
+            "clients `{name}` write mostly the keys that are read most: {percent:.0}% of their \
              writes go to {hottest} of {keys} keys, which decides how many reads are stale; set \
              client.{}.write_keys.shuffled = true if other keys are written, or false to confirm",
             quoted(name)
@@ -62,7 +62,7 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c 
                     && readers.reads_per_second() > 0.0
                     && case.arriving(readers).reads_per_second() > 0.0
             });
-            is_read.then(|| case.namespaces[clients.namespace].catalogue.popularity())
+            is_read.then(|| case.namespaces[clients.namespace].catalog.popularity())
         }
         // With `at_home`, users are meant to read and write the same keys: their own.
         (Some(read), _) if read.home.is_some() => None,

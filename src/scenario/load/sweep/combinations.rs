@@ -142,7 +142,7 @@ fn check_choose(spec: &CombinationsSpec, available: usize) -> Result<(), Diagnos
     if length > COMBINED_LOCATIONS {
         let message =
             format!("each combination has {length} locations; the limit is {COMBINED_LOCATIONS}");
-        return Err(Diagnostic::unlabelled(message, place));
+        return Err(Diagnostic::unlabeled(message, place));
     }
     Ok(())
 }

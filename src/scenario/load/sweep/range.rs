@@ -211,7 +211,7 @@ impl RangeTable<'_> {
             Some("log") => Ok(RangeScale::Logarithmic),
             _ => {
                 let message = "`scale` must be \"linear\" or \"log\"";
-                Err(Diagnostic::unlabelled(message, scale.place.clone()))
+                Err(Diagnostic::unlabeled(message, scale.place.clone()))
             }
         }
     }
@@ -256,7 +256,7 @@ impl RangeTable<'_> {
     fn check_ends(&self, range: &NumberRange) -> Result<(), Diagnostic> {
         if range.from == range.to {
             let message = "`from` and `to` are equal";
-            return Err(Diagnostic::unlabelled(message, self.place_of("to")));
+            return Err(Diagnostic::unlabeled(message, self.place_of("to")));
         }
         if range.scale == RangeScale::Logarithmic && (range.from <= 0.0 || range.to <= 0.0) {
             let message = "both ends of a logarithmic range must be greater than 0";
@@ -326,9 +326,9 @@ struct NumberRange {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RangeScale {
-    /// Neighbours have equal differences.
+    /// Neighbors have equal differences.
     Linear,
-    /// Neighbours have equal ratios.
+    /// Neighbors have equal ratios.
     Logarithmic,
 }
 
@@ -408,8 +408,8 @@ mod tests {
             r#""10/s" "21.5/s" "46.4/s" "100/s" "215/s" "464/s" "1000/s""#
         );
         assert_eq!(
-            expand(r#"{ from = "5 %", to = "1 %", steps = 3 }"#),
-            r#""5 %" "3 %" "1 %""#
+            expand(r#"{ from = "5%", to = "1%", steps = 3 }"#),
+            r#""5%" "3%" "1%""#
         );
         assert_eq!(
             expand(r#"{ from = 1, to = 9, steps = 3, scale = "log" }"#),

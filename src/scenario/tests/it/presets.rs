@@ -248,8 +248,8 @@ fn seen(found: &Finding, after: f64) -> f64 {
     reached.map_or(0.0, |point| point.estimate.value)
 }
 
-/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85 % of the time, 3 s for 99 %, 10 s
-/// for 99.8 %. These shares of 15,000 writes at two replicas must have arrived by then, and few
+/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85% of the time, 3 s for 99%, 10 s
+/// for 99.8%. These shares of 15,000 writes at two replicas must have arrived by then, and few
 /// more.
 #[test]
 fn tao_lags_as_published() {
@@ -264,7 +264,7 @@ fn tao_lags_as_published() {
     }
 }
 
-/// The outage of 2025-06-12, in which 90.22 % of the requests failed. The TTL was chosen to
+/// The outage of 2025-06-12, in which 90.22% of the requests failed. The TTL was chosen to
 /// reproduce this share during the outage.
 #[test]
 #[ignore = "slow"]
@@ -281,7 +281,7 @@ fn the_outage_reproduces_the_published_failure_rate() {
 #[ignore = "slow"]
 fn read_latencies_match_published_limits() {
     let limits = [
-        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms.
+        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms; 90% within 1 ms, 99.9% within 7 ms.
         ("vercel-edge-config", "p50", 1.0),
         ("vercel-edge-config", "p99", 15.0),
         ("cosmos-session", "p50", 4.0),

@@ -247,7 +247,7 @@ fn refused(clients: &str, trace: &str) -> String {
     try_load(&world(clients), trace).expect_err("it is invalid")
 }
 
-/// Ignored columns are listed with their number. `op` is recognised as the operation.
+/// Ignored columns are listed with their number. `op` is recognized as the operation.
 #[test]
 fn ignored_columns_are_reported() {
     let load =
@@ -487,7 +487,7 @@ fn long_traces_are_replayed_from_their_file() {
     }
 }
 
-/// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterwards.
+/// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterward.
 fn with_changing_trace(later: &'static str) -> Scenario {
     let opened = Arc::new(AtomicU32::new(0));
     let file = SourceFile::new(move || {

@@ -31,7 +31,7 @@ fn workload(case: &Case) -> String {
             &case.faults
         )
     );
-    text += &format!("{:?}", case.namespaces[0].catalogue);
+    text += &format!("{:?}", case.namespaces[0].catalog);
     for clients in &case.populations {
         text += &format!("{:?}", (&clients.name, clients.mix));
         for stream in &clients.streams {
@@ -275,7 +275,7 @@ fn a_region_fails_under_all_its_names() {
             )),
         ];
         let mut warnings = loaded(WORKLOAD, &flags).unwrap().warnings();
-        warnings.retain(|warning| warning.contains("same place"));
+        warnings.retain(|warning| warning.contains("same location"));
         assert_eq!(warnings.len(), expected, "{at}");
     }
 }

@@ -12,7 +12,7 @@ use crate::clock::Pace;
 use crate::scenario::Place;
 use crate::store::client::{Action, Completed, Operation, Reply};
 use crate::store::error::StoreError;
-use crate::store::log::{Judgement, LogEntry};
+use crate::store::log::{Judgment, LogEntry};
 use crate::store::values::{Content, KeyName};
 
 /// A get is compared with this number of the last writes to its key. Older ones have been replaced
@@ -203,7 +203,7 @@ impl Simulation<'_> {
             latency_ms: record.ended().since(record.begun).as_nanos() as f64 / 1e6,
             failure: record.failure().map(Failure::name),
             version: record.version().number(),
-            judgement: self.judgement(&record, content.is_some()),
+            judgment: self.judgment(&record, content.is_some()),
         })?;
         Ok(Completed {
             entry,
@@ -214,12 +214,12 @@ impl Simulation<'_> {
     }
 
     /// Judges a successful get.
-    fn judgement(&self, record: &Record, found: bool) -> Option<Judgement> {
+    fn judgment(&self, record: &Record, found: bool) -> Option<Judgment> {
         if record.writes() || record.failure().is_some() {
             return None;
         }
 
-        Some(Judgement {
+        Some(Judgment {
             found,
             newest: self.newest_committed(record.namespace, record.key, record.begun),
             stale: record.staleness().is_some(),

@@ -19,9 +19,9 @@ impl Simulation<'_> {
     pub(super) fn stale_read(&self, id: u64) -> Result<StaleRead, StoreError> {
         let entry = self.log.find(id).ok_or(StoreError::NoStaleRead { id })?;
         if !entry
-            .judgement
+            .judgment
             .as_ref()
-            .is_some_and(|judgement| judgement.stale)
+            .is_some_and(|judgment| judgment.stale)
         {
             return Err(StoreError::NoStaleRead { id });
         }

@@ -73,15 +73,15 @@ impl Simulation<'_> {
     pub(super) fn catch_up(&mut self) -> Result<(), CliError> {
         self.drop_abandoned_advances();
         let requested = self.advances.first().map(|advance| advance.until);
-        let Some(goal) = requested.or(self.clock.present()) else {
+        let Some(threshold) = requested.or(self.clock.present()) else {
             return Ok(());
         };
 
-        let goal = goal.min(self.duration());
+        let threshold = threshold.min(self.duration());
         for _ in 0..STEPS_BETWEEN_REQUESTS {
-            let end_of_step = self.live.next_event().map_or(goal, |next| next + STEP);
-            self.advance(end_of_step.min(goal))?;
-            if self.live.now() >= goal {
+            let end_of_step = self.live.next_event().map_or(threshold, |next| next + STEP);
+            self.advance(end_of_step.min(threshold))?;
+            if self.live.now() >= threshold {
                 break;
             }
         }

@@ -50,8 +50,8 @@ impl GroupReads<'_> {
 
         let mut drawn = std::mem::take(&mut self.drawn_reads);
         drawn.draw(trial, &mut arrival_streams, &numbering);
-        if trial.is_cancelled() {
-            return Err(TrialError::Cancelled);
+        if trial.is_canceled() {
+            return Err(TrialError::Canceled);
         }
 
         drawn.sort_by_key(&numbering);
@@ -61,7 +61,7 @@ impl GroupReads<'_> {
         self.drawn_reads = drawn;
 
         if !on_progress(1.0) {
-            return Err(TrialError::Cancelled);
+            return Err(TrialError::Canceled);
         }
         Ok(())
     }
@@ -202,8 +202,8 @@ impl GroupReads<'_> {
         self.world.route_effects();
     }
 
-    /// Checks for cancellation and the limits of the trial, if enough events have been handled since
-    /// the last check.
+    /// Checks for cancellation and the limits of the trial, if enough events have been handled
+    /// since the last check.
     #[inline]
     fn check_limits(&mut self) -> Result<(), TrialError> {
         let context = &self.world.context;
@@ -212,8 +212,8 @@ impl GroupReads<'_> {
         }
 
         self.next_check = context.events + EVENTS_BETWEEN_CHECKS;
-        if context.trial.is_cancelled() {
-            return Err(TrialError::Cancelled);
+        if context.trial.is_canceled() {
+            return Err(TrialError::Canceled);
         }
         self.world.check_limits()
     }
@@ -237,7 +237,7 @@ fn next_key_number(
     of_read.into_iter().chain(of_event).min()
 }
 
-/// The number of items at the start that fulfil a condition. Most keys have few reads, so this is
+/// The number of items at the start that fulfill a condition. Most keys have few reads, so this is
 /// faster than a binary search.
 #[inline]
 fn count_leading<T>(items: &[T], condition: impl Fn(&T) -> bool) -> usize {

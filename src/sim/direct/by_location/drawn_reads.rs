@@ -80,7 +80,7 @@ impl KeyNumbering {
 
         for namespace in &case.namespaces {
             first.push(key_count as u32);
-            key_count += namespace.catalogue.count() as u64;
+            key_count += namespace.catalog.count() as u64;
         }
         KeyNumbering { first, key_count }
     }

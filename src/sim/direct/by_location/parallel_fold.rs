@@ -60,7 +60,7 @@ mod tests {
 
             let results = pool
                 .install(|| parallel_fold(&parts, threads, initial, add))
-                .expect("it is not cancelled");
+                .expect("it is not canceled");
 
             assert!(
                 results.len() <= threads && begun.into_inner() <= threads,
@@ -74,19 +74,19 @@ mod tests {
     }
 
     #[test]
-    fn cancelling_one_part_cancels_all() {
+    fn canceling_one_part_cancels_all() {
         for threads in [1, 4] {
             let results = parallel_fold(
                 &[1, 2, 3],
                 threads,
                 || (),
                 |(), &part| match part {
-                    2 => Err(TrialError::Cancelled),
+                    2 => Err(TrialError::Canceled),
                     _ => Ok(()),
                 },
             );
 
-            assert_eq!(results, Err(TrialError::Cancelled));
+            assert_eq!(results, Err(TrialError::Canceled));
         }
     }
 }

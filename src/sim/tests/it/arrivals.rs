@@ -137,7 +137,7 @@ fn reads(case: &Case) -> Vec<Read> {
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let clients = indoc! {r#"
         arrivals.poisson = "2/s"
-        flash.goal = { key = 49, start = "100s", for = "400s", ramp = "100s", factor = 21 }
+        flash.threshold = { key = 49, start = "100s", for = "400s", ramp = "100s", factor = 21 }
     "#};
     let scenario = load(&three_cities(clients).replace("48h", "600s"));
     let mut of_key = reads(&scenario.cases[0]);

@@ -354,7 +354,7 @@ fn stale_if_error_counts_from_the_expiry() {
     assert_eq!(failed, [false, false, false, false, false, true]);
 }
 
-/// The clock in a runs 10 % fast from 10 s on and shows 32 s at 30 s. A write in b has an older
+/// The clock in a runs 10% fast from 10 s on and shows 32 s at 30 s. A write in b has an older
 /// timestamp at 31 s and a newer one at 33 s. With a slow clock, the first write in b would be
 /// newer.
 #[test]

@@ -142,7 +142,7 @@ fn sampling_can_be_interrupted() {
 
 /// Each write commits immediately at a replica whose answers to reads take one second. The other
 /// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
-/// on, although buckets of a histogram are up to 0.1 % wide.
+/// on, although buckets of a histogram are up to 0.1% wide.
 #[test]
 fn counts_are_exact_at_the_configured_delays() {
     let found = run(r#"

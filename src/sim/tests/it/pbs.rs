@@ -207,8 +207,8 @@ fn check(what: &str, found: &Finding, metric: &str, value: f64) {
     }
 }
 
-/// Asserts that a percentile agrees within four standard errors and 1 % for the table's own
-/// simulation, and within 3 % in any case. Percentiles with few values in the tail have no
+/// Asserts that a percentile agrees within four standard errors and 1% for the table's own
+/// simulation, and within 3% in any case. Percentiles with few values in the tail have no
 /// interval.
 fn near(what: &str, found: Estimate, value: f64) {
     let error = found.interval.map_or(value, |_| standard_error(&found));
@@ -234,8 +234,8 @@ fn lnkd_ssd() {
     holds("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
 
-/// The tail of this fit is so heavy that two million writes leave a standard error of 1.3 % at
-/// p99.9. Ten million keep chance well within the tolerance of 3 %.
+/// The tail of this fit is so heavy that two million writes leave a standard error of 1.3% at
+/// p99.9. Ten million keep chance well within the tolerance of 3%.
 #[test]
 #[ignore = "slow"]
 fn lnkd_disk() {

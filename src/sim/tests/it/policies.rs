@@ -41,7 +41,7 @@ fn assert_each_operation_ends(sample: &Sample) -> u64 {
 }
 
 /// R + W > N: the R replicas that answer include one of the W that had the write when it committed.
-/// Repairs do not affect this: acknowledgements and answers of hedged reads count once per replica,
+/// Repairs do not affect this: acknowledgments and answers of hedged reads count once per replica,
 /// however often it received the request.
 #[test]
 #[ignore = "slow"]

@@ -300,7 +300,7 @@ fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
 }
 
 /// Whether a later tier may serve every answer again when it arrives. If not, a request that has
-/// joined a fetch needs one of its own afterwards, and the tier still counts it as coalesced.
+/// joined a fetch needs one of its own afterward, and the tier still counts it as coalesced.
 fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
     let setting = |key: &str| sample.get(&format!("namespace.kv.cache.{tier}.{key}"));
     let zero = "0ms".into();
@@ -317,7 +317,7 @@ fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
 fn the_curve_of_missed_versions_starts_at_the_fresh_reads() {
     cached().mixes(&[READS_AND_WRITES]).check(20, |sample| {
         let outcomes = sample.run(1);
-        let stale = experiment::summarise(&outcomes)
+        let stale = experiment::summarize(&outcomes)
             .find("kv", "read", "stale_rate", "rate")
             .expect("there are reads")
             .value;

@@ -220,7 +220,7 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
 /// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
 /// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
 /// long as answers are late. This exceeds the capacity, so the overload persists (a metastable
-/// failure: Bronson et al., HotOS 2021). With a retry budget of 10 % they send 660, and the backlog
+/// failure: Bronson et al., HotOS 2021). With a retry budget of 10% they send 660, and the backlog
 /// shrinks by 340 a second.
 #[test]
 #[ignore = "slow"]

@@ -12,7 +12,7 @@ use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 fn popular_key(sample: &Sample) -> (NamespaceIx, KeyId) {
     let mut keys = Vec::new();
     for (position, namespace) in sample.case().namespaces.iter().enumerate() {
-        for key in 0..namespace.catalogue.count().min(3) {
+        for key in 0..namespace.catalog.count().min(3) {
             keys.push((NamespaceIx::from_position(position), KeyId(key as u32)));
         }
     }

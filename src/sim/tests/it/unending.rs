@@ -177,7 +177,7 @@ fn the_limit_of_timers_holds_for_a_trial_on_any_number_of_threads() {
 
 /// A recording of 1,000 hours of a closed loop would not fit into any memory.
 #[test]
-fn a_recording_can_be_cancelled() {
+fn a_recording_can_be_canceled() {
     let scenario = load(indoc! {"
         duration = '1000h'
         trials = 1
@@ -190,7 +190,7 @@ fn a_recording_can_be_cancelled() {
     let questions = AtomicU32::new(0);
     let is_wanted = || questions.fetch_add(1, Ordering::Relaxed) < 3;
     let result = record_trial_while(&scenario.cases[0], 0, &is_wanted);
-    assert_eq!(result.err(), Some(TrialError::Cancelled));
+    assert_eq!(result.err(), Some(TrialError::Canceled));
 }
 
 /// By hand: 2 cases of 10 trials share 100,000 operations, so each trial has 5,000.

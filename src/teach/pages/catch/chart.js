@@ -16,7 +16,7 @@ const COLUMN_COUNTS = [20, 25, 40, 50];
 /** The true line is dashed wherever a drawing is beside it. */
 export const TRUE_LINE_STYLE = { width: 6, dashes: [10, 12] };
 
-/** The chart for the present size and colours; a change of either needs a new one. */
+/** The chart for the present size and colors; a change of either needs a new one. */
 export class Chart {
   constructor() {
     const { clientWidth: width, clientHeight: height } = byId("stage");
@@ -65,7 +65,7 @@ export class Chart {
       [0, 0],
       [SPAN, 0],
     ];
-    this.stroke(corners, { colour: "rule", width: 2 });
+    this.stroke(corners, { color: "rule", width: 2 });
 
     this.timeLabel("now", 0, "left");
     this.timeLabel("1 min", MINUTE, "center");
@@ -81,7 +81,7 @@ export class Chart {
   }
 
   /** Writes at a position in pixels, on a margin that sets the words off from the readers. */
-  text(words, x, y, align, colour = "soft") {
+  text(words, x, y, align, color = "soft") {
     const { context } = this;
     context.font = this.font;
     context.textAlign = align;
@@ -91,11 +91,11 @@ export class Chart {
     context.strokeStyle = this.ink.sea;
     context.strokeText(words, x, y);
 
-    context.fillStyle = this.ink[colour];
+    context.fillStyle = this.ink[color];
     context.fillText(words, x, y);
   }
 
-  /** Names a line, on a plate that hides the readers behind it. `x` and `y` are its centre. */
+  /** Names a line, on a plate that hides the readers behind it. `x` and `y` are its center. */
   tag(words, x, y) {
     const { context, rem } = this;
     context.font = this.font;
@@ -107,10 +107,10 @@ export class Chart {
   }
 
   /** Joins points of `[time, share]`. */
-  stroke(points, { colour = "ink", width = 5, dashes = [], opacity = 1 } = {}) {
+  stroke(points, { color = "ink", width = 5, dashes = [], opacity = 1 } = {}) {
     const { context } = this;
     context.save();
-    context.strokeStyle = this.ink[colour];
+    context.strokeStyle = this.ink[color];
     context.lineWidth = width;
     context.globalAlpha = opacity;
     context.setLineDash(dashes);
@@ -125,12 +125,12 @@ export class Chart {
   line(shares, options = {}) {
     const { width = 5, ...style } = options;
     const points = [...shares.entries()].filter(([, share]) => share !== null);
-    this.stroke(points, { colour: "sea", width: width + 6 });
+    this.stroke(points, { color: "sea", width: width + 6 });
     this.stroke(points, { width, ...style });
   }
 
-  dot(time, share, radius, colour) {
-    this.context.fillStyle = this.ink[colour];
+  dot(time, share, radius, color) {
+    this.context.fillStyle = this.ink[color];
     this.context.beginPath();
     this.context.arc(this.x(time), this.y(share), radius, 0, 2 * Math.PI);
     this.context.fill();

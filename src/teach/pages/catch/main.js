@@ -89,7 +89,7 @@ class Scene {
     target.addEventListener(type, listener, { signal: this.ended.signal });
   }
 
-  /** Calls `layOut` now, and after each change of size or colours. */
+  /** Calls `layOut` now, and after each change of size or colors. */
   onLayout(layOut) {
     this.layOut = layOut;
     layOut();

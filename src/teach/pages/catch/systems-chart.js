@@ -111,7 +111,7 @@ function staleAxis(scales) {
     const y = scales.y(stale);
     const line = s("line", { x1: left - 5, x2: right, y1: y, y2: y });
     const position = { x: left - 8, y: y + fontSize / 3, "text-anchor": "end" };
-    return s("g", { class: "tick" }, line, s("text", position, `${Math.round(100 * stale)} %`));
+    return s("g", { class: "tick" }, line, s("text", position, `${Math.round(100 * stale)}%`));
   });
 
   const y = top - rem;

@@ -80,6 +80,6 @@ export function systemNear(ttl) {
 
 export function costInWords({ ms, stale }) {
   const wait = `${Math.round(ms)}\u00a0ms`;
-  const old = `${Math.round(100 * stale)}\u00a0%`;
+  const old = `${Math.round(100 * stale)}%`;
   return `${old} of answers are old, and readers wait ${wait} on average.`;
 }

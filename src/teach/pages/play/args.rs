@@ -13,7 +13,7 @@ pub struct PlayArgs {
     /// Open the playground with this scenario: a file, `preset:NAME`, or `-` for standard input
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) scenario: Option<PathBuf>,
-    /// Address of the server
+    /// Address to listen on
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9200")]
     pub(crate) address: SocketAddr,
     #[command(flatten)]
@@ -21,7 +21,7 @@ pub struct PlayArgs {
     /// Open the playground with an example, instead of "Catch the old value"
     #[arg(long, conflicts_with = "playground")]
     pub(crate) only_playground: bool,
-    /// Write the first page as one file instead of serving it
+    /// Save the page as a single file instead of serving it
     #[arg(
         short,
         long,
@@ -32,7 +32,7 @@ pub struct PlayArgs {
     pub(crate) out: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) force: ForceArg,
-    /// Where you publish the playground; the written "Catch the old value" links to its lessons
+    /// URL of your published playground, so that the saved game can link to the lessons
     #[arg(
         long,
         value_name = "URL",
@@ -40,8 +40,8 @@ pub struct PlayArgs {
         conflicts_with = "scenario"
     )]
     pub(crate) playground: Option<String>,
-    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then simulates without
-    /// a server
+    /// Embed this WebAssembly engine, built by `tools/wasm/build.sh`, so that the page needs no
+    /// server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
     /// Answer one request of the server, from standard input

@@ -1,8 +1,8 @@
-// The editor: a transparent text field over a coloured copy of its text, and a copy with the errors.
+// The editor: a transparent text field over a colored copy of its text, and a copy with the errors.
 
 import { h } from "../common/dom.js";
 
-/** The parts of a line of TOML that have a colour, by their class. The first that matches counts. */
+/** The parts of a line of TOML that have a color, by their class. The first that matches counts. */
 const TOKEN_PATTERNS = {
   comment: /#.*/,
   header: /^\s*\[.*?\]+/,
@@ -17,8 +17,8 @@ const TOKENS = new RegExp(
   "g",
 );
 
-/** A line as coloured elements. */
-function coloured(line) {
+/** A line as colored elements. */
+function colored(line) {
   // The patterns take quadratic time, and a link can hold any text.
   if (line.length > 500) return [line];
 
@@ -55,7 +55,7 @@ export class Editor {
   /** Calls `onEdit(text)` after each edit by the user. */
   constructor(host, { onEdit }) {
     this.onEdit = onEdit;
-    this.colours = h("pre", { "aria-hidden": "true" });
+    this.colors = h("pre", { "aria-hidden": "true" });
     this.marks = h("pre", { class: "marks", "aria-hidden": "true" });
     this.field = h("textarea", {
       id: "editor",
@@ -67,7 +67,7 @@ export class Editor {
       oninput: () => this.edited(),
     });
 
-    this.layers = h("div", { class: "layers" }, this.colours, this.marks, this.field);
+    this.layers = h("div", { class: "layers" }, this.colors, this.marks, this.field);
     host.append(this.layers);
   }
 
@@ -97,16 +97,16 @@ export class Editor {
     const lines = document.createDocumentFragment();
     for (const [position, line] of text.split("\n").entries()) {
       const kind = wrongLines.has(position + 1) ? "line wrong" : "line";
-      lines.append(h("div", { class: kind }, coloured(line)));
+      lines.append(h("div", { class: kind }, colored(line)));
     }
 
-    this.colours.replaceChildren(lines);
+    this.colors.replaceChildren(lines);
     this.marks.replaceChildren(...marked(text, places));
   }
 
   /** The element that shows the line of a position. */
   lineAt(position) {
-    return this.colours.children[lineNumberAt(this.text, position) - 1];
+    return this.colors.children[lineNumberAt(this.text, position) - 1];
   }
 
   /** Selects a place and scrolls to it. */

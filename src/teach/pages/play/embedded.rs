@@ -8,7 +8,7 @@ use flate2::Compression;
 use flate2::bufread::ZlibEncoder;
 use maud::{Markup, PreEscaped, html};
 
-/// The compression level, 0 to 9. Level 9 takes five times as long as this one and saves 2 %. The
+/// The compression level, 0 to 9. Level 9 takes five times as long as this one and saves 2%. The
 /// format is zlib, which browsers call `deflate`; it has no time stamp.
 const COMPRESSION_LEVEL: Compression = Compression::new(5);
 

@@ -1,17 +1,17 @@
-// The task of a lesson: a row of buttons for each setting, and the goals that follow them.
+// The task of a lesson: a row of buttons for each setting, and the thresholds that follow them.
 
 import { h } from "../common/dom.js";
 import { controlElement } from "./controls.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
 
-const GOAL_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
+const THRESHOLD_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
 
 export class LessonTask {
   /** The outcomes so far, by their choices as JSON. */
   outcomes = new Map();
   isRunning = false;
 
-  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all goals are met. */
+  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all thresholds are met. */
   constructor(lesson, engine, { onSolved }) {
     this.lesson = lesson;
     this.engine = engine;
@@ -21,9 +21,9 @@ export class LessonTask {
     this.start = JSON.stringify(this.choices);
 
     this.status = h("p", { id: "task-status", role: "status" });
-    this.goals = h("ul", { id: "task-goals" });
+    this.thresholds = h("ul", { id: "task-thresholds" });
     this.evidence = h("div");
-    this.results = h("div", { id: "task-results" }, this.status, this.goals, this.evidence);
+    this.results = h("div", { id: "task-results" }, this.status, this.thresholds, this.evidence);
 
     const controls = lesson.controls.map((control, position) => this.control(control, position));
     const hint = h("details", {}, h("summary", {}, "Hint"), paragraphs(lesson.hint));
@@ -78,7 +78,7 @@ export class LessonTask {
 
     this.results.dataset.state = outcome.is_solved ? "solved" : "open";
     this.status.textContent = taskStatus(outcome, isStart);
-    this.goals.replaceChildren(...outcome.goals.map(goalItem));
+    this.thresholds.replaceChildren(...outcome.thresholds.map(thresholdItem));
 
     // The chart of the story's settings already stands beside the finding.
     const chart = lessonChart(isStart ? null : outcome.chart);
@@ -95,14 +95,14 @@ function taskStatus(outcome, isStart) {
   return isStart ? "With the settings of the story" : "Not solved yet";
 }
 
-function goalItem({ label, value, limit, status, interval }) {
+function thresholdItem({ label, value, limit, status, interval }) {
   const doubt = interval && `The 95% CI is ${interval}. `;
   return h(
     "li",
     { "data-status": status },
     h("span", { class: "what" }, label),
     h("b", { class: "value" }, value),
-    h("span", { class: "fine" }, withUnbrokenUnits(`${doubt}Goal: ${limit}`)),
-    h("span", { class: "status" }, GOAL_STATUS_WORDS[status]),
+    h("span", { class: "fine" }, withUnbrokenUnits(`${doubt}Threshold: ${limit}`)),
+    h("span", { class: "status" }, THRESHOLD_STATUS_WORDS[status]),
   );
 }

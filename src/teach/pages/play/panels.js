@@ -40,7 +40,7 @@ export class Panels {
     this.draw();
   }
 
-  /** Arrow keys select the neighbouring tab. */
+  /** Arrow keys select the neighboring tab. */
   key(event) {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step) return;

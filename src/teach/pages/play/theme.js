@@ -1,4 +1,4 @@
-// The button that switches between light and dark colours. Until it is used, the system decides.
+// The button that switches between light and dark colors. Until it is used, the system decides.
 
 export function themeButton() {
   const button = document.getElementById("theme");

@@ -34,11 +34,11 @@ export function legendItem(icon, text) {
   return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
 }
 
-/** An axis label centred at x, shifted if it would leave the picture. */
+/** An axis label centered at x, shifted if it would leave the picture. */
 export function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;
-  const centre = Math.max(Math.min(x, width - half), half);
-  return s("text", { class: "tick middle", x: centre, y }, label);
+  const center = Math.max(Math.min(x, width - half), half);
+  return s("text", { class: "tick middle", x: center, y }, label);
 }
 
 /**

@@ -57,7 +57,7 @@ function landPath(project) {
 }
 
 /** How far a place is in a direction. Distance across it counts more; Infinity if it is behind. */
-function distanceTowards(direction, from, place) {
+function distanceToward(direction, from, place) {
   const x = place.x - from.x;
   const y = place.y - from.y;
   const along = x * direction.x + y * direction.y;
@@ -256,7 +256,7 @@ export class WorldMap {
   /** Moves the focus to the nearest place in a direction, if there is one. */
   moveCursor(direction) {
     const here = this.places.find((place) => place.name === this.cursor);
-    const distances = this.places.map((place) => distanceTowards(direction, here, place));
+    const distances = this.places.map((place) => distanceToward(direction, here, place));
     const least = Math.min(...distances);
     if (least === Infinity) return;
 

@@ -33,7 +33,7 @@ function coveredArea(box, others) {
   return area;
 }
 
-function centreOf(box) {
+function centerOf(box) {
   return { x: box.x + box.w / 2, y: box.y + box.h / 2 };
 }
 
@@ -61,26 +61,26 @@ function noteBoxes(map, place) {
 function bestNoteBox(map, place, otherNotes) {
   let best = null;
   for (const box of noteBoxes(map, place)) {
-    const centre = centreOf(box);
-    const distance = Math.hypot(centre.x - place.x, centre.y - place.y);
+    const center = centerOf(box);
+    const distance = Math.hypot(center.x - place.x, center.y - place.y);
     const cost = 10 * coveredArea(box, map.taken) + coveredArea(box, otherNotes) / 5 + distance;
     if (!best || cost < best.cost) best = { box, cost };
   }
   return best.box;
 }
 
-/** The centre of the notes of each place. The places with most stale reads choose first. */
-function noteCentres(map, replay) {
+/** The center of the notes of each place. The places with most stale reads choose first. */
+function noteCenters(map, replay) {
   const staleReads = (place) => countAt(replay.stale, place.index);
 
-  const centres = new Map();
+  const centers = new Map();
   const reserved = [];
   for (const place of map.places.toSorted((a, b) => staleReads(b) - staleReads(a))) {
     const box = bestNoteBox(map, place, reserved);
     if (staleReads(place) > 0) reserved.push(box);
-    centres.set(place, centreOf(box));
+    centers.set(place, centerOf(box));
   }
-  return centres;
+  return centers;
 }
 
 export class Notes {
@@ -98,7 +98,7 @@ export class Notes {
   reset() {
     /** By location. */
     this.notes = new Map();
-    this.centres = null;
+    this.centers = null;
   }
 
   /** Shows the latest operations after `played` seconds of playback. */
@@ -144,17 +144,17 @@ export class Notes {
     const text = noteText(moment);
     const width = textWidth(text, 12, true) + 16;
 
-    this.centres ??= noteCentres(this.map, this.replay);
-    const centre = this.centres.get(place);
-    const x = clamp(centre.x, width / 2 + 3, this.map.width - width / 2 - 3);
+    this.centers ??= noteCenters(this.map, this.replay);
+    const center = this.centers.get(place);
+    const x = clamp(center.x, width / 2 + 3, this.map.width - width / 2 - 3);
 
     const frame = s("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 });
     const words = s("text", { y: 4.2 }, text);
-    const label = s("g", { class: "label", transform: translation(x, centre.y) }, frame, words);
+    const label = s("g", { class: "label", transform: translation(x, center.y) }, frame, words);
     if (look === "stale") label.addEventListener("click", () => this.choose(operation));
 
     const ripple = s("circle", { class: "ripple", cx: place.x, cy: place.y, r: 0 });
-    const root = s("g", { class: `note ${look}` }, ripple, this.stem(place, x, centre.y), label);
+    const root = s("g", { class: `note ${look}` }, ripple, this.stem(place, x, center.y), label);
     this.map.layers.notes.append(root);
     return { root, ripple, moment, reach: place.reach };
   }

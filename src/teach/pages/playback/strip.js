@@ -1,4 +1,4 @@
-// The whole recording at a glance: a row for each replica and cache, coloured by whether its
+// The whole recording at a glance: a row for each replica and cache, colored by whether its
 // version was the newest.
 
 import { fill, s } from "../common/dom.js";

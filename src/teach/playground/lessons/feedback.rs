@@ -6,7 +6,7 @@ use edgelag_model::case::Figure;
 use edgelag_report::charts::NamedValue;
 use edgelag_report::{Chart, amount};
 
-use super::catalogue::lesson_named;
+use super::catalog::lesson_named;
 use super::lesson::{Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit};
 use super::outcome::{Drawing, run};
 use crate::playground::error::RequestError;
@@ -88,7 +88,7 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
     }
 
     let grade = grade(figure, number);
-    let judgement = match grade {
+    let judgment = match grade {
         Grade::Right => "Right",
         Grade::Close => "Close",
         Grade::Wrong if number < figure.value => "Too low",
@@ -106,14 +106,14 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
 
     Some(Feedback {
         grade,
-        heading: format!("{judgement}: you predicted {}.", figure.unit.write(number)),
+        heading: format!("{judgment}: you predicted {}.", figure.unit.write(number)),
         remarks,
         chart: Some(Drawing::new(comparison(figure, number))),
     })
 }
 
-/// Numbers are compared by their ratio. For a share, the rest must agree, too: 99 % is not close
-/// to 85 %, because it leaves 1 of 100 instead of 15.
+/// Numbers are compared by their ratio. For a share, the rest must agree, too: 99% is not close
+/// to 85%, because it leaves 1 of 100 instead of 15.
 fn grade(figure: &LessonFigure, number: f64) -> Grade {
     let mut factor = ratio(figure.value, number);
     if figure.unit == Unit::Percent {
@@ -145,7 +145,7 @@ fn consequence(lesson: &Lesson, number: f64) -> Option<String> {
     let figure = Figure::all().find(|figure| figure.main_measure() == row.measure())?;
     Some(format!(
         "{} with {}: {}.",
-        lesson.goals.get(&figure.name())?,
+        lesson.thresholds.get(&figure.name())?,
         unit.write(number),
         amount(figure, row.estimate.value)
     ))

@@ -35,13 +35,13 @@ pub struct Lesson {
     /// The start of the read that the map shows, in nanoseconds. By default, the map shows the most
     /// overdue read.
     pub explained_ns: Option<u64>,
-    /// What the student must achieve with the controls: the goals of the scenario, in words.
+    /// What the student must achieve with the controls: the thresholds of the scenario, in words.
     pub task: String,
     /// The settings that the student can change.
     #[serde(rename(deserialize = "control"))]
     pub controls: Vec<Control>,
-    /// What the figures of the goals mean in the story, by their names, such as `stale_rate`.
-    pub goals: BTreeMap<String, String>,
+    /// What the figures of the thresholds mean in the story, by their names, such as `stale_rate`.
+    pub thresholds: BTreeMap<String, String>,
     /// A hint for the task.
     pub hint: String,
     /// What the student has learnt.
@@ -134,11 +134,12 @@ pub enum Reading {
     /// It is the estimate itself.
     #[default]
     Value,
-    /// It is the upper end of the 95 % interval.
+    /// It is the upper end of the 95% interval.
     UpperBound,
     /// The estimate is a share, and the figure is the number of such operations in a trial.
     Count,
-    /// It is the value of the first control with which the estimate reaches the limit of its goal.
+    /// It is the value of the first control with which the estimate reaches the limit of its
+    /// threshold.
     Setting,
 }
 

@@ -1,13 +1,13 @@
 //! The lessons: their texts and scenarios, the feedback on a prediction, and the runs of a task.
 
-mod catalogue;
+mod catalog;
 mod feedback;
 mod lesson;
 mod outcome;
 mod replay;
 mod sequence;
 
-pub use catalogue::lessons;
+pub use catalog::lessons;
 pub(crate) use feedback::{Guess, feedback};
 pub use lesson::{
     Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit,

@@ -8,7 +8,7 @@ use edgelag_model::case::Operator;
 use edgelag_report::{Chart, Extent, amount, interval, limit, value_text};
 use edgelag_stats::Estimate;
 
-use super::catalogue::lesson_named;
+use super::catalog::lesson_named;
 use super::lesson::{Lesson, Reading};
 use super::sequence;
 use crate::playground::error::RequestError;
@@ -28,7 +28,7 @@ pub(crate) struct Outcome {
     is_solved: bool,
     /// The scenario with the chosen settings.
     text: String,
-    goals: Vec<GoalLine>,
+    thresholds: Vec<ThresholdLine>,
     /// The chart that the lesson names, if the report of these settings has it.
     chart: Option<Drawing>,
     /// The first lines of `edgelag run`.
@@ -44,15 +44,15 @@ struct FormulaText {
     legend: Vec<&'static str>,
 }
 
-/// A goal in the words of the story.
+/// A threshold in the words of the story.
 #[derive(Debug, Serialize)]
-struct GoalLine {
+struct ThresholdLine {
     label: String,
     value: String,
     /// Such as `< 10%`.
     limit: String,
     status: Status,
-    /// The 95 % interval if it leaves the goal undecided; otherwise empty.
+    /// The 95% interval if it leaves the threshold undecided; otherwise empty.
     interval: String,
 }
 
@@ -118,7 +118,9 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
             is_solved: checks
                 .clone()
                 .all(|check| status_in_lesson(check) == Status::Pass),
-            goals: checks.map(|check| GoalLine::new(lesson, check)).collect(),
+            thresholds: checks
+                .map(|check| ThresholdLine::new(lesson, check))
+                .collect(),
             text: bundle.scenario.merged_toml.clone(),
             chart: chart.or(diagram).map(Drawing::new),
             verdict: bundle.summary(&decision, Extent::Usual).lines,
@@ -130,7 +132,7 @@ pub(crate) fn outcome(attempt: &Attempt) -> Result<Outcome, RequestError> {
 /// A lesson asks students to make something vanish from its own experiment, not to prove it
 /// impossible.
 fn status_in_lesson(check: &Check) -> Status {
-    let is_exact = check.goal.operator == Operator::Equal;
+    let is_exact = check.threshold.operator == Operator::Equal;
     match check.doubt {
         Some(Doubt::NotGuaranteed) if is_exact => Status::Pass,
         _ => check.status,
@@ -169,15 +171,15 @@ fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
     })
 }
 
-impl GoalLine {
-    fn new(lesson: &Lesson, check: &Check) -> GoalLine {
-        let goal = &check.goal;
-        let figure = goal.selection.figure;
-        let label = lesson.goals.get(&figure.name()).cloned();
-        let mut line = GoalLine {
+impl ThresholdLine {
+    fn new(lesson: &Lesson, check: &Check) -> ThresholdLine {
+        let threshold = &check.threshold;
+        let figure = threshold.selection.figure;
+        let label = lesson.thresholds.get(&figure.name()).cloned();
+        let mut line = ThresholdLine {
             label: label.unwrap_or_else(|| figure.label()),
             value: "unknown".to_owned(),
-            limit: limit(goal),
+            limit: limit(threshold),
             status: status_in_lesson(check),
             interval: String::new(),
         };
@@ -185,20 +187,20 @@ impl GoalLine {
             return line;
         };
 
-        let extra_digits = digits_to_distinguish(figure, value.value(), goal.limit);
+        let extra_digits = digits_to_distinguish(figure, value.value(), threshold.limit);
         line.value = value_text(figure, value, extra_digits);
         if status_in_lesson(check) == Status::Inconclusive {
             line.interval = interval(figure, value);
         }
 
-        // A goal for the lesson's own figure must not show it in a second form.
+        // A threshold for the lesson's own figure must not show it in a second form.
         if lesson.figure.measures(figure.main_measure()) {
             let estimate = &value.estimate;
             match (lesson.figure.reading, estimate.interval) {
                 (Reading::UpperBound, Some((_, high))) => line.value = amount(figure, high),
                 (Reading::Count, _) => {
                     line.value = count_in_trial(estimate.value, estimate);
-                    line.limit = count_in_trial(goal.limit, estimate);
+                    line.limit = count_in_trial(threshold.limit, estimate);
                 }
                 _ => {}
             }

@@ -12,7 +12,7 @@ fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let outcomes = lab::outcomes(&scenario);
     beside_theory(
         &scenario.cases[0],
-        &experiment::summarise(&outcomes).cases()[0],
+        &experiment::summarize(&outcomes).cases()[0],
     )
 }
 

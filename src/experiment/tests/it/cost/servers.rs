@@ -16,7 +16,7 @@ const BRIEFLY: &str = "trials = 2\nwarmup = '0s'\nduration = '100ms'\n";
 
 fn summary(text: &str, settings: &[String]) -> Summary {
     let scenario = load_with(&format!("{BRIEFLY}{text}"), settings);
-    experiment::summarise(&run(&scenario, Execution::Direct))
+    experiment::summarize(&run(&scenario, Execution::Direct))
 }
 
 #[track_caller]

@@ -37,7 +37,7 @@ fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64
 
     let scenario = load_with(&text, &settings.map(str::to_owned));
     let outcomes = lab::outcomes(&scenario);
-    let summary = experiment::summarise(&outcomes);
+    let summary = experiment::summarize(&outcomes);
     for &(part, dollars) in expected {
         let found = cost(&summary, "kv", part);
         assert!(

@@ -9,7 +9,7 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::{SEEDS, held};
 
-/// These bounds may be conservative but must contain the true value for at least 95 % of the seeds,
+/// These bounds may be conservative but must contain the true value for at least 95% of the seeds,
 /// less three standard errors.
 #[track_caller]
 fn at_least_promised(what: &str, held: u32) {

@@ -1,6 +1,6 @@
-//! Coverage of the 95 % intervals of sampled runs: of 500 runs with five trials, at least 92 % must
+//! Coverage of the 95% intervals of sampled runs: of 500 runs with five trials, at least 92% must
 //! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
-//! deviations of the binomial distribution below 95 %.
+//! deviations of the binomial distribution below 95%.
 
 use edgelag_experiment::{self as experiment, Figures};
 use edgelag_model::case::{Case, Figure};
@@ -14,7 +14,7 @@ const FIGURES: [Figure; 3] = [Figure::StaleRate, Figure::READ_P99, Figure::Origi
 fn figures_of(case: &Case) -> [Estimate; 3] {
     let cases = std::slice::from_ref(case);
     let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
-    let summary = experiment::summarise_overall(&outcomes);
+    let summary = experiment::summarize_overall(&outcomes);
     let figures = Figures::new(case, &summary.cases()[0]);
     FIGURES.map(|figure| figures.get(figure).expect("it is measured").estimate)
 }

@@ -1,4 +1,4 @@
-//! Intervals and goals of weighted samples.
+//! Intervals and thresholds of weighted samples.
 
 mod coverage;
 mod observers;

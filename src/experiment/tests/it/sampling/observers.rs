@@ -67,11 +67,11 @@ fn times_of_a_quorum_are_those_of_the_full_traffic() {
     });
 }
 
-/// Checks a goal in two sampled trials, with edge caches in front of the store.
-fn check_in_sample(goal: &str, store: &str) -> Check {
+/// Checks a threshold in two sampled trials, with edge caches in front of the store.
+fn check_in_sample(threshold: &str, store: &str) -> Check {
     let store = format!("{store}\ncache.edge.ttl = '2s'");
     let text = scenario(&store).replace("trials = 20", "trials = 2");
-    check(goal, &format!("sample = {SAMPLE}\n{text}"))
+    check(threshold, &format!("sample = {SAMPLE}\n{text}"))
 }
 
 /// By hand: a store misses one write in a million, and gets it within a minute. The 20,000 writes

@@ -1,6 +1,6 @@
 //! Checks explanations of the published scenarios against exported histories: the read, the newest
 //! version, missed versions and time overdue; the missed write with its start, commit and answer;
-//! and the first later read that returned it. Cache entries, replica answers and acknowledgements,
+//! and the first later read that returned it. Cache entries, replica answers and acknowledgments,
 //! purges and outages come from the trace and are not in the history; `known` covers some of them
 //! by hand.
 

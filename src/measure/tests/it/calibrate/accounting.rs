@@ -96,7 +96,7 @@ fn logs_of_cdns_have_their_locations() {
             "[client.LAX]",
             "[client.SEA]",
             "\"2/s\"",
-            "50.0 %",
+            "50.0%",
             r#"read = "100ms""#,
         ];
         assert_says(&calibrated("log", &text), &parts);

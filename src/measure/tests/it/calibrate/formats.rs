@@ -1,4 +1,4 @@
-//! Each format with times of 1 to 100 ms: their median is 50.5 ms, and 90 % are below 90.5 ms.
+//! Each format with times of 1 to 100 ms: their median is 50.5 ms, and 90% are below 90.5 ms.
 
 use indoc::indoc;
 
@@ -68,7 +68,7 @@ const OTLP_HISTOGRAM: &str = r#"
 }]}]}]}"#;
 
 /// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
-/// of the second bucket is 70 %.
+/// of the second bucket is 70%.
 #[test]
 fn histograms_are_interpolated_in_their_buckets() {
     let counts = prometheus_histogram(["500", "900", "1000"]);

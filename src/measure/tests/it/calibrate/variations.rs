@@ -199,7 +199,7 @@ fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     prometheus(&[(&low, "1000"), (&high, below_high), (&all, "10000")])
 }
 
-/// 20 % are below 100 ms, the highest bound; then 99 %.
+/// 20% are below 100 ms, the highest bound; then 99%.
 #[test]
 fn times_above_all_buckets_have_no_percentiles() {
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;

@@ -56,7 +56,7 @@ fn reads_of_cosmos_db_take_their_time_under_any_workload() {
     }
 }
 
-/// A backup lags by less than 1 s for 85 % of the writes, so half of them reach the backup in
+/// A backup lags by less than 1 s for 85% of the writes, so half of them reach the backup in
 /// Frankfurt only after 0.5 s. The network alone would take 0.05 s.
 #[test]
 fn the_textbook_backups_lag_under_any_workload() {

@@ -9,7 +9,7 @@ fn run(preset: &str, changes: &str) -> Finding {
 
 /// Fastly's own tests wait up to 3 s for a write (fastly/go-fastly, pull request 634). The preset
 /// assumes a log-normal delay with a median of 1 s and sigma 0.5, which exceeds 3 s with
-/// probability 1 − Φ(ln 3 / 0.5) = 1.4 %. Of 1,800 updates, that is known to ± 0.28 %.
+/// probability 1 − Φ(ln 3 / 0.5) = 1.4%. Of 1,800 updates, that is known to ± 0.28%.
 #[test]
 fn fastly_kv_nearly_always_has_a_write_after_three_seconds() {
     let found = run(
@@ -114,10 +114,10 @@ fn writers_of_memcache_read_their_own_writes() {
     assert_eq!(found.read("read_your_writes_violations", "rate").value, 0.0);
 }
 
-/// Fastly's caches honour the `Age` that the shield sends. So two tiers with a TTL of 10 s keep an
+/// Fastly's caches honor the `Age` that the shield sends. So two tiers with a TTL of 10 s keep an
 /// old value for 10 s, not for 20 s.
 #[test]
-fn the_time_in_the_shield_counts_towards_the_ttl() {
+fn the_time_in_the_shield_counts_toward_the_ttl() {
     let found = run(
         "cdn-shield-fastly",
         r#"
@@ -182,7 +182,7 @@ fn a_dns_client_with_a_short_maximum_ttl_still_has_hits() {
 }
 
 /// FUSE limits LiteFS to about 100 transactions a second, a third of these 300. The first second
-/// allows for 100 more, but lies in the warm-up. The 12,000 arrivals vary by 0.9 %.
+/// allows for 100 more, but lies in the warm-up. The 12,000 arrivals vary by 0.9%.
 #[test]
 fn litefs_commits_a_hundred_writes_a_second() {
     let found = run(
@@ -232,7 +232,7 @@ fn commits_of_turso_wait_as_on_the_plan_that_is_billed() {
 }
 
 /// The "confirm lag" from a primary in eastern North America (blog.cloudflare.com,
-/// d1-read-replication-beta). The cities of the regions are assumed, hence a tolerance of 10 %.
+/// d1-read-replication-beta). The cities of the regions are assumed, hence a tolerance of 10%.
 #[test]
 fn d1_lags_as_cloudflare_measured() {
     for (city, published) in [("SJC", 45.0), ("LHR", 55.0), ("WAW", 67.0)] {
@@ -261,7 +261,7 @@ fn deno_kv_lags_by_seconds() {
     assert!((4.0..5.0).contains(&lag), "{lag} s");
 }
 
-/// Both vendors state a typical time, and no limit. About 3 % of several hundred writes exceed it.
+/// Both vendors state a typical time, and no limit. About 3% of several hundred writes exceed it.
 #[test]
 fn a_typical_lag_is_no_guarantee() {
     for (preset, typical) in [("gcore-fastedge", 2.0), ("deno-kv", 5.0)] {
@@ -271,9 +271,9 @@ fn a_typical_lag_is_no_guarantee() {
     }
 }
 
-/// AWS states that 99.9 % of the objects are copied within 15 minutes. Of 72,000 writes, 72 ± 8.5
-/// take longer. Four standard errors, 0.053 to 0.147 %, put the p99.9 between 740 s and 1,230 s;
-/// with 99.99 % it was 374 s.
+/// AWS states that 99.9% of the objects are copied within 15 minutes. Of 72,000 writes, 72 ± 8.5
+/// take longer. Four standard errors, 0.053 to 0.147%, put the p99.9 between 740 s and 1,230 s;
+/// with 99.99% it was 374 s.
 #[test]
 #[ignore = "slow"]
 fn s3_copies_all_but_one_object_in_a_thousand_within_fifteen_minutes() {

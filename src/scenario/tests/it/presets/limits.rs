@@ -67,7 +67,8 @@ fn more_keys_than_a_system_holds_are_warned_of() {
     );
 }
 
-/// A sweep to a TTL of 5 s once passed a goal without a word; the minimum of Workers KV is 30 s.
+/// A sweep to a TTL of 5 s once passed a threshold without a word; the minimum of Workers KV is 30
+/// s.
 #[test]
 fn a_ttl_below_the_minimum_is_warned_of() {
     let text = indoc! {r#"
@@ -120,10 +121,10 @@ fn an_expiry_below_the_minimum_is_warned_of() {
 
     assert_eq!(
         exceeded_by_expiry("{ uniform = { min = '1s', max = '50s' } }"),
-        ["too short an expiry in 100 % of the writes; the minimum is 1m"]
+        ["too short an expiry in 100% of the writes; the minimum is 1m"]
     );
     assert!(exceeded_by_expiry("{ uniform = { min = '60s', max = '1h' } }").is_empty());
-    // Shorter than 60 s are 1 - exp(-0.1) = 9.5 % with a mean of 10 min, and 0.07 % with one day.
+    // Shorter than 60 s are 1 - exp(-0.1) = 9.5% with a mean of 10 min, and 0.07% with one day.
     assert_eq!(
         exceeded_by_expiry("{ exponential.mean = '10min' }").len(),
         1

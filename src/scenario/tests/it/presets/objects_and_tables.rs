@@ -38,7 +38,7 @@ fn share_answered_by_objects(count: u32) -> f64 {
 
 /// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
 /// any number of objects. Of 40,000 reads, the share that one object answers has a standard
-/// deviation of 0.25 × 0.5 %.
+/// deviation of 0.25 × 0.5%.
 #[test]
 fn the_limit_of_durable_objects_holds_for_each_object() {
     let of_one = share_answered_by_objects(1);
@@ -66,7 +66,7 @@ fn a_durable_object_loses_no_write_with_its_disk() {
 
 /// Cassandra, dynamo.adoc: a read asks only as many replicas as it needs, and one more if it is
 /// slow. A request takes 0.1 ms × e^(1.35² / 2) on average, with a coefficient of variation of 2.3.
-/// So the work for 60,000 reads is known to 1 %, and speculative retries add 1 % at most.
+/// So the work for 60,000 reads is known to 1%, and speculative retries add 1% at most.
 #[test]
 #[ignore = "slow"]
 fn cassandra_asks_only_the_replicas_that_it_needs() {

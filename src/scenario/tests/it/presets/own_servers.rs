@@ -106,8 +106,8 @@ fn mongodb_secondary(setting: &str) -> Finding {
 }
 
 /// A secondary has a write 100 ms before its commit, and learns of the commit 100 ms after it. Each
-/// key is written once a second, so 1 − e⁻⁰·¹ = 9.5 % of the reads fall into either time. MongoDB
-/// 8.3 had no stale read and 14 % early ones with "local", and 8.3 ± 0.8 % stale ones with
+/// key is written once a second, so 1 − e⁻⁰·¹ = 9.5% of the reads fall into either time. MongoDB
+/// 8.3 had no stale read and 14% early ones with "local", and 8.3 ± 0.8% stale ones with
 /// "majority".
 ///
 /// 28,800 reads of 9,600 writes give a standard error of 0.2 points. The range allows four of them,

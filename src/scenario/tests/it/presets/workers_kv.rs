@@ -15,7 +15,7 @@ const WRITES: [&str; 3] = [
     "client.users.mix={ write = 1 }",
 ];
 
-/// Asserts that a time is within 20 % of the published one, the tolerance of the cards.
+/// Asserts that a time is within 20% of the published one, the tolerance of the cards.
 #[track_caller]
 fn assert_near(what: &str, seconds: f64, published_ms: f64) {
     let deviation = seconds * 1e3 / published_ms - 1.0;

@@ -293,7 +293,7 @@ error: `t.csv` is not sorted by time: line 4 is earlier than the one before
 #[test]
 fn keys_are_counted_in_the_trace() {
     let read = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");
-    assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
+    assert_eq!(read.cases[0].namespaces[0].catalog.count(), 2);
 
     let mut messages = Transcript::default();
     for keys in ["keys = {}\n", ""] {
@@ -313,7 +313,7 @@ fn keys_are_counted_in_the_trace() {
         messages.add(keys, error);
         let read =
             load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
-        assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
+        assert_eq!(read.cases[0].namespaces[0].catalog.count(), 2);
     }
 
     messages.assert_eq(stored("replay/formats/keys_are_counted_in_the_trace"));

@@ -19,8 +19,8 @@ fn stale_share() -> f64 {
     purged * if_purged + (1.0 - purged) * if_kept
 }
 
-/// A naive simulation gives 53.8 % and 96.6 %; purges with independent delays of up to 10 s give
-/// 36.9 % and 92.5 %. Each batch with a purge causes one miss among λT reads.
+/// A naive simulation gives 53.8% and 96.6%; purges with independent delays of up to 10 s give
+/// 36.9% and 92.5%. Each batch with a purge causes one miss among λT reads.
 #[test]
 fn stale_reads_and_hits_match_the_formula() {
     let hits = 1.0 - (1.0 - f64::exp(-WRITES * PERIOD)) / (READS * PERIOD);
@@ -36,7 +36,7 @@ fn stale_reads_and_hits_match_the_formula() {
 }
 
 /// The next batch that arrives with a purge of the key causes one miss. If each purge were lost by
-/// itself, 1 − e^(−μT/2) = 63 % of the batches would do so, instead of 43 %.
+/// itself, 1 − e^(−μT/2) = 63% of the batches would do so, instead of 43%.
 #[test]
 fn a_batch_is_lost_as_a_whole() {
     let arriving = 0.5 * (1.0 - f64::exp(-WRITES * PERIOD));

@@ -49,8 +49,8 @@ fn most_overdue_seconds(found: &Finding) -> f64 {
 
 /// A read misses if the gap before it is longer than T, with probability e^(−λT). It is fresh if it
 /// misses, or if the previous read was fresh and no write lies in a shorter gap. So the fresh share
-/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8 % stale reads,
-/// where a fixed TTL gives 2.2 %.
+/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8% stale reads,
+/// where a fixed TTL gives 2.2%.
 #[test]
 #[ignore = "slow"]
 fn each_hit_restarts_a_sliding_ttl() {
@@ -111,7 +111,7 @@ fn only_purges_end_entries_without_a_ttl() {
 
 /// An entry that is filled at the start is stale from the first write on. Over a time H, that is a
 /// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than
-/// 0.1 %.
+/// 0.1%.
 #[test]
 fn without_ttl_or_purge_a_written_key_stays_stale() {
     let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
@@ -236,7 +236,7 @@ fn run_node_and_resolver(ttl_capped: bool) -> Finding {
 }
 
 /// A node keeps an answer for 5 s, but no longer than the 30 s of its resolver. A cycle of the
-/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0 % hits. No value is served
+/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0% hits. No value is served
 /// later than 30 s after it was fetched; without the cap, it could be 35 s.
 #[test]
 fn a_capped_ttl_ends_with_the_entry_upstream() {
@@ -254,7 +254,7 @@ fn a_capped_ttl_ends_with_the_entry_upstream() {
 }
 
 /// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
-/// After that, only the first holds it. With an hour's TTL, that is about 95 % of the stale reads.
+/// After that, only the first holds it. With an hour's TTL, that is about 95% of the stale reads.
 #[test]
 #[ignore = "slow"]
 fn the_cause_leaves_a_cache_whose_entry_has_expired() {

@@ -33,9 +33,9 @@ fn fetched(found: &Finding) -> f64 {
 /// other edge gets the renewed entry a time d later. Expiry is more likely in the longer of the two
 /// gaps between their requests, so d has the density 2 (1 − d/T)/T. With write rate μ, T = 60 s and
 /// x = μT = 0.12, an entry is fresh with probability e = (1 − exp(−x))/x = 0.9423, and the second
-/// edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60 % of the reads are stale. Monte Carlo
-/// simulations give 7.4 % (1,000 keys) and 7.55 % (200,000 keys). If all caches start empty, d is
-/// nearly 0: 6.1 %.
+/// edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60% of the reads are stale. Monte Carlo
+/// simulations give 7.4% (1,000 keys) and 7.55% (200,000 keys). If all caches start empty, d is
+/// nearly 0: 6.1%.
 #[test]
 fn two_tiers_start_with_independent_ages() {
     let text = scenario()

@@ -57,7 +57,7 @@ fn shuffled_keys_have_a_random_order() {
 
 const SHUFFLED: f64 = 0.117_322_607_230_008_19;
 
-/// Readers with the popularities of `ttl::a_zipf_catalogue` in a namespace of equally popular keys
+/// Readers with the popularities of `ttl::a_zipf_catalog` in a namespace of equally popular keys
 /// have its hit ratio, also from the start of a trial on.
 #[test]
 fn read_keys_have_their_own_popularity() {
@@ -78,7 +78,7 @@ fn read_keys_have_their_own_popularity() {
 }
 
 /// Keys of users: of 1,000 keys, 500 are at home at each of two locations. Each location reads 20
-/// times per second, 90 % of that on its own keys and 10 % on any key: its own keys 20 (0.9/500 +
+/// times per second, 90% of that on its own keys and 10% on any key: its own keys 20 (0.9/500 +
 /// 0.1/1000) = 0.038 times per second each, the others 0.002 times. All keys are written 0.02 times
 /// per second. The stale share is 0.95 f(0.038, 0.02) + 0.05 f(0.002, 0.02), instead of f(0.02,
 /// 0.02) = 0.0156 if both locations read all keys equally.

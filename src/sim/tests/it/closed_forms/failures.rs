@@ -58,7 +58,7 @@ fn assert_retries(text: &ScenarioText) {
 }
 
 /// Answers take 10 ms on average, so none of 1,000 operations is repeated after 250 ms. This only
-/// shows that the share is below 1 − 0.05^(1/1000) = 0.3 %.
+/// shows that the share is below 1 − 0.05^(1/1000) = 0.3%.
 #[test]
 fn retries_that_never_occurred_have_an_upper_bound() {
     let text = random_answers("0s", "50s")
@@ -72,18 +72,18 @@ fn retries_that_never_occurred_have_an_upper_bound() {
 
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let goals = experiment::Results::new(&outcomes)
+    let thresholds = experiment::Results::new(&outcomes)
         .assessments
         .remove(0)
         .checks;
-    let retries = goals[0].value.as_ref().unwrap().estimate;
+    let retries = thresholds[0].value.as_ref().unwrap().estimate;
     assert_eq!(retries.value, 0.0);
     assert_eq!(retries.n, 1000);
 
     let (_, bound) = retries.interval.unwrap();
     assert!((bound - (1.0 - 0.05f64.powf(1e-3))).abs() < 1e-9, "{bound}");
-    assert_eq!(Status::Pass, goals[0].status);
-    assert_eq!(Status::Inconclusive, goals[1].status);
+    assert_eq!(Status::Pass, thresholds[0].status);
+    assert_eq!(Status::Inconclusive, thresholds[1].status);
 }
 
 /// The quota allows one write per key and second. For Poisson writes with rate μ = 2, each accepted

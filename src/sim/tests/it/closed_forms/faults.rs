@@ -184,7 +184,7 @@ fn cold_restart(duration: &str) -> ScenarioText {
 /// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
 /// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
 /// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
-/// error 0.005). Operations fail while the cache is down, and none fails afterwards.
+/// error 0.005). Operations fail while the cache is down, and none fails afterward.
 #[test]
 #[ignore = "slow"]
 fn a_cold_cache_causes_an_origin_surge() {
@@ -215,7 +215,7 @@ fn the_largest_surge_counts() {
     assert!(surge.value > 1.4, "{surge:?}");
 }
 
-/// A fault that only delays answers. The busiest slice has 50 % more requests than the mean, but
+/// A fault that only delays answers. The busiest slice has 50% more requests than the mean, but
 /// not more than the busiest slice before the fault.
 #[test]
 fn a_fault_without_extra_requests_causes_no_surge() {
@@ -238,10 +238,10 @@ fn a_fault_without_extra_requests_causes_no_surge() {
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. Goals on recovery are missed, and the
+/// before the fault and stale ever after, in each trial. Thresholds on recovery are missed, and the
 /// median is beyond the end of the trial.
 #[test]
-fn a_goal_on_recovery_is_missed_without_recovery() {
+fn a_threshold_on_recovery_is_missed_without_recovery() {
     let text = scenario()
         .top_level("require = ['recovery < 10s', 'recovered > 90%', 'recovery.max < 1h']")
         .seed(13)

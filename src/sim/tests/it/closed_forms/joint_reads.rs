@@ -5,7 +5,7 @@ use edgelag_test_support::scenario_text::scenario;
 
 /// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A
 /// key misses with probability 1 − h = 1/(1 + λT), and a fetch takes D = 10 ms. So the mean latency
-/// is D(1 − h^k), where h = 2/3, apart from reads that join a fetch: less than λD = 0.2 %.
+/// is D(1 − h^k), where h = 2/3, apart from reads that join a fetch: less than λD = 0.2%.
 #[test]
 fn the_slowest_key_determines_the_latency() {
     let text = scenario()

@@ -80,7 +80,7 @@ fn measured_round_trips_leave_other_pairs_alone() {
     assert_latencies(&found, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
 }
 
-/// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms.
+/// A round trip is uniform between 100 and 200 ms, so 10% of the reads take more than 190 ms.
 /// Between users and an upper cache, between the coordinator and a replica, and between a cache and
 /// its store, the distribution is the same.
 #[test]

@@ -121,7 +121,7 @@ fn a_broadcast_takes_its_longest_delay() {
     let found = run(&text.text());
     found.assert_reads("staleness", "mean", 58.579_365_079_365_076);
 
-    // The 99th percentile of a trial's 20,000 writes is known to about 1 %.
+    // The 99th percentile of a trial's 20,000 writes is known to about 1%.
     let p99 = found.read("staleness", "p99");
     agrees_but_for("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
 }

@@ -158,7 +158,7 @@ fn the_third_of_five_that_differ() {
     quorum.assert_latency(78.320_640_964_716_96, &percentiles);
 }
 
-/// The 2nd of 3 acknowledgements with different parameters, by the same integral.
+/// The 2nd of 3 acknowledgments with different parameters, by the same integral.
 #[test]
 #[ignore = "slow"]
 fn the_second_of_three_that_differ() {

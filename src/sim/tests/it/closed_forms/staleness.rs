@@ -55,7 +55,7 @@ fn assert_instant_fetches(known: &Known) {
 
     lag(&found, &known.lag);
     for &(seconds, share) in &known.overdue {
-        // The point lies in a bucket 0.1 % wide, and the density is below 1.2/T times the share of
+        // The point lies in a bucket 0.1% wide, and the density is below 1.2/T times the share of
         // hits.
         let density = 1.2 * known.hit / known.ttl;
         let slack = 0.001 * seconds * density;

@@ -146,7 +146,7 @@ fn entries_that_nobody_has_read_again_give_a_lower_bound() {
 
 /// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
 /// So P(longer than t) = 0.2 · 0.989 · exp(−0.8 t / 1 h), where 0.989 is the chance of an entry.
-/// That is 1 % at 3.73 h.
+/// That is 1% at 3.73 h.
 #[test]
 fn a_lost_purge_lasts_until_the_next_one() {
     let found = StalenessWindow::new(
@@ -294,7 +294,7 @@ fn the_maximum_includes_stale_reads_of_writes_that_are_not_followed() {
 }
 
 /// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
-/// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1 % of the cases.
+/// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1% of the cases.
 #[test]
 fn times_add_up_along_streams_of_changes() {
     let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";

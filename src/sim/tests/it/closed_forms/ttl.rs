@@ -130,7 +130,7 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
         let cached = tally.all.timeline[13].first;
         (cached.of - cached.hits, 1_000)
     });
-    // 20,000 keys have a relative standard error of 1.4 %.
+    // 20,000 keys have a relative standard error of 1.4%.
     agrees_within(0.05, "fetched keys", fetched, 0.19835, 0.0);
 }
 

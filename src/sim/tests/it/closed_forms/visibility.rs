@@ -103,7 +103,7 @@ fn stale_after(millis: f64, share: f64) -> Stale {
 /// `known` begins with the points for 0 ms and 1 ms.
 fn holds(found: &Finding, decay_per_milli: f64, known: &[Stale], t_of_999_permille: f64) {
     for &Stale { millis: t, share } in known {
-        // The point lies in a bucket 0.1 % wide, over which the share decays.
+        // The point lies in a bucket 0.1% wide, over which the share decays.
         let slack = RESOLUTION * t * decay_per_milli * share;
         agrees_but_for(
             &format!("stale after {t} ms"),
@@ -124,7 +124,7 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &[Stale], t_of_999_permil
     agrees_but_for("1 ms", after_1_ms, known[1].share, slack);
 
     agrees_in_resolution(
-        "t at 99.9 %",
+        "t at 99.9%",
         millis(found.read("t_visibility", "p99.9")),
         t_of_999_permille,
     );
@@ -230,7 +230,7 @@ fn a_remote_cache_hides_a_new_write() {
 fn intervals_of_t_visibility_have_the_expected_width() {
     let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
     let median = millis(found.read("t_visibility", "p50"));
-    agrees_in_resolution("t at 50 %", median, 1.491_801);
+    agrees_in_resolution("t at 50%", median, 1.491_801);
     let error = standard_error(&median);
     // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of
     // freedom, beyond 0.9999).
@@ -241,7 +241,8 @@ fn intervals_of_t_visibility_have_the_expected_width() {
 }
 
 /// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. All of
-/// them have it after Σ 20/i over i = 1..10 on average. The 99th percentile is −20 ln(1 − 0.99^(1/10)).
+/// them have it after Σ 20/i over i = 1..10 on average. The 99th percentile is −20 ln(1 −
+/// 0.99^(1/10)).
 #[test]
 #[ignore = "slow"]
 fn a_broadcast_ends_at_the_slowest_of_ten_backups() {

@@ -132,7 +132,7 @@ fn times_of_old_reads(policy: &str, serves: bool) -> Vec<u64> {
 /// of one key. By hand: at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At
 /// 1,000 per second, the last arrives 1.12 s later. Until then the follower answers from what it
 /// had at 10 s, as Redis replicas, hot standbys of PostgreSQL and members of etcd do; with
-/// `serves = false`, others answer. Afterwards it lags by 100 ms, 10 writes, as before. A backup
+/// `serves = false`, others answer. Afterward it lags by 100 ms, 10 writes, as before. A backup
 /// needs 0.8 s more to open its connection, and then 80 ms more for the writes of that time.
 #[test]
 fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {

@@ -134,7 +134,7 @@ fn a_replica_without_its_disk_is_not_stale() {
 }
 
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a
-/// third of the reads fail, because each read asks one random replica. Afterwards no read asks the
+/// third of the reads fail, because each read asks one random replica. Afterward no read asks the
 /// failed one.
 #[test]
 fn random_reads_avoid_replicas_that_are_known_to_be_down() {
@@ -322,7 +322,7 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
 }
 
 /// One of three replicas is down from 10 s to 30 s, and others notice it after 2 s. Until then,
-/// writes that need all replicas are stored by two of them and time out. Afterwards Cassandra
+/// writes that need all replicas are stored by two of them and time out. Afterward Cassandra
 /// (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) reject them at once and store
 /// nothing, so reads return the same version until 30 s. Reads that need all replicas are rejected,
 /// too.

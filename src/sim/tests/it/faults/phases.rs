@@ -1,5 +1,5 @@
 //! Results before, during and after faults and peaks; the peak load; the longest time without an
-//! answer. `goals::incidents` checks the figures that goals select from these results.
+//! answer. `thresholds::incidents` checks the figures that thresholds select from these results.
 
 use indoc::{formatdoc, indoc};
 
@@ -44,7 +44,7 @@ fn summary(text: &str, settings: &[&str]) -> CaseSummary {
     let settings: Vec<String> = settings.iter().map(|&text| text.to_owned()).collect();
     let scenario = load_with(text, &settings);
     let outcomes = lab::outcomes(&scenario);
-    experiment::summarise(&outcomes).cases()[0].clone()
+    experiment::summarize(&outcomes).cases()[0].clone()
 }
 
 #[track_caller]

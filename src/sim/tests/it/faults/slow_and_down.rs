@@ -31,7 +31,7 @@ fn slow_server(faults: &[(&str, f64)]) -> String {
 
 /// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
 /// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
-/// 0, waits 6k ms. The first one afterwards waits 63 * 16 ms less 63 * 10 ms, and each later one
+/// 0, waits 6k ms. The first one afterward waits 63 * 16 ms less 63 * 10 ms, and each later one
 /// 6 ms less than the one before. Factors of simultaneous faults multiply.
 #[test]
 fn a_slow_server_delays_requests_started_during_the_fault() {
@@ -69,7 +69,7 @@ fn a_server_that_a_fault_overloads_is_warned_of() {
 
 /// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99
 /// of 200 values have left. The others are lost, and so are the 40 requested during the outage.
-/// Afterwards the link is free: of the 160 values until the end of the trial, value k takes 100 ms
+/// Afterward the link is free: of the 160 values until the end of the trial, value k takes 100 ms
 /// plus 50k ms, as before the fault. Lost values do not count as egress. The site's own clients can
 /// use it as soon as the fault ends, although others had noticed the fault.
 #[test]

@@ -43,7 +43,7 @@ pub(super) fn all_broken(trial: &Observations) -> u64 {
 }
 
 /// Asserts that the ratio of two counts agrees with a value within four standard errors of the 20
-/// trials. It must also lie within 10 %, so that too few flows cannot pass for agreement.
+/// trials. It must also lie within 10%, so that too few flows cannot pass for agreement.
 #[track_caller]
 pub(super) fn assert_ratio(
     what: &str,

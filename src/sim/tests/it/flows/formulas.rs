@@ -2,7 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_experiment::summarise;
+use edgelag_experiment::summarize;
 use edgelag_model::case::Break;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
@@ -11,7 +11,7 @@ use edgelag_test_support::lab::{FindByName, load, rows, trial, trials};
 
 use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_flow, pooled_last_step};
 
-/// A namespace with one replica in IAD, which answers its neighbours at once.
+/// A namespace with one replica in IAD, which answers its neighbors at once.
 fn store(name: &str, keys: u32, more: &str) -> String {
     formatdoc! {"
         [namespace.{name}]
@@ -431,7 +431,7 @@ fn each_operation_of_a_later_step_counts_once() {
         assert_eq!(all.op(OpKind::Write).started(), 1_000);
         assert_eq!(all.op(OpKind::Read).started(), 1_000 * u64::from(keys));
 
-        let summary = summarise(&outcomes);
+        let summary = summarize(&outcomes);
         for (part, expected) in [("writes", 51.84), ("reads", 25.92 * f64::from(keys))] {
             let cost = summary.find("db", part, "cost", "per_month");
             let cost = cost.expect("it has a price").value;

@@ -32,7 +32,7 @@ fn namespace(name: &str, keys: u32) -> String {
 }
 
 /// All messages take no time, so the visitor who fills one entry fills the other in the same
-/// instant, and no change can come between. With independent ages, 30 % would break.
+/// instant, and no change can come between. With independent ages, 30% would break.
 #[test]
 #[ignore = "slow"]
 fn keys_that_are_only_read_together_never_mix() {
@@ -45,7 +45,7 @@ fn keys_that_are_only_read_together_never_mix() {
     }
 }
 
-/// Independent ages mix 1 − 2(m − 1 + e^−m)/m² = 30 % of the pages, at m = 1.2 changes in a TTL.
+/// Independent ages mix 1 − 2(m − 1 + e^−m)/m² = 30% of the pages, at m = 1.2 changes in a TTL.
 /// 50 keys with three TTLs each give a standard error of about 0.03.
 #[test]
 fn keys_that_are_also_read_alone_have_independent_ages() {

@@ -82,36 +82,36 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
 /// miss them until the keys are written again.
 ///
 /// Hints change nothing: those on the lost disk are gone, so no write commits later with the
-/// acknowledgement of that disk among its W.
+/// acknowledgment of that disk among its W.
 #[test]
 #[ignore = "slow"]
-fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
+fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgment() {
     let scenarios = Scenarios::any_policy()
         .replicas(3..=5)
         .never(Feature::ReadRepair)
         .with(set("namespace.kv.timeout", "2s"))
         .with_in_context(lost_disk);
 
-    let several_acknowledgements = scenarios
+    let several_acknowledgments = scenarios
         .clone()
         .policies(&[|context| policy::minimal_quorum(context, 2)])
         .mixes(&["read = 0.5, write = 0.5"]);
     let mut all_reads = 0;
-    several_acknowledgements.check(100, |sample| {
+    several_acknowledgments.check(100, |sample| {
         let (reads, stale) = count_stale(&sample.trial().namespaces[0]);
         assert_eq!(stale, 0, "of {reads} reads");
         all_reads += reads;
     });
     assert!(all_reads > 5_000, "{all_reads} reads");
 
-    let one_acknowledgement = scenarios
+    let one_acknowledgment = scenarios
         .policies(&[|context| {
             let sizes = format!("r = {}, w = 1", context.replicas.len());
             policy::quorum_of(context, fields(&sizes))
         }])
         .mixes(&["read = 1"]);
     let mut all_stale = 0;
-    one_acknowledgement.check(70, |sample| {
+    one_acknowledgment.check(70, |sample| {
         let (_, stale) = count_stale(&sample.trial().namespaces[0]);
         all_stale += stale;
     });

@@ -23,7 +23,7 @@ fn assert_claims_hold(sample: &Sample, tested: &mut Tested) {
         return;
     };
 
-    let summary = experiment::summarise(&outcomes);
+    let summary = experiment::summarize(&outcomes);
     for row in summary.rows().filter(|row| row.is_overall()) {
         if row.metric() == MetricName::StaleRate && is_ruled_out(sample.case(), row) {
             // If an update takes no time, it can commit at the instant of a read that it follows.

@@ -167,9 +167,9 @@ mix = { write = 1 }
 const READ_REPAIR: &str =
     "quorum = { r = 1, w = 1, coordinator = 'local', read_repair = 'asynchronous' }";
 
-/// Only clients' reads trigger read repair. An independent Monte Carlo simulation gives 15.1 %
-/// stale reads; with 12,000 reads the standard error is below 0.5 %. With repair by probes it would
-/// be 2.1 %.
+/// Only clients' reads trigger read repair. An independent Monte Carlo simulation gives 15.1%
+/// stale reads; with 12,000 reads the standard error is below 0.5%. With repair by probes it would
+/// be 2.1%.
 #[test]
 fn probes_do_not_trigger_read_repair() {
     let mut reads = 0;
@@ -207,8 +207,8 @@ fn probes_change_no_answer_under_any_kind_of_repair() {
     }
 }
 
-/// Two writes a second under a quota of four. An independent simulation answers 99.2 % of them. If
-/// probes counted towards the quota, it would be 66 %.
+/// Two writes a second under a quota of four. An independent simulation answers 99.2% of them. If
+/// probes counted toward the quota, it would be 66%.
 #[test]
 fn probes_do_not_use_quotas() {
     let text = indoc! {r#"

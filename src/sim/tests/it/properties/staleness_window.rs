@@ -17,7 +17,7 @@ fn the_maximum_is_above_each_stale_read_and_each_percentile() {
     let mut with_stale_reads = 0;
     scenarios.check(100, |sample| {
         let outcomes = sample.run(1);
-        let summary = experiment::summarise(&outcomes);
+        let summary = experiment::summarize(&outcomes);
         let name = &sample.case().namespaces[0].name;
         let rows: Vec<&Row> = summary
             .of_metric(MetricName::Staleness)

@@ -1,6 +1,6 @@
 //! Comparison with an independent simulator: a small Python program (standard library only, no
 //! shared code) with the same definitions. Each setting was run there once, with 20 replications
-//! and seed 1. Its specification is next to the recorded results: mean and 95 % half-width over
+//! and seed 1. Its specification is next to the recorded results: mean and 95% half-width over
 //! replications. In specifications, delays are `exp` by mean, `lognormal` by median and sigma, and
 //! `uniform` by bounds, in milliseconds. Rates are per second: `read_rate` per edge, and
 //! `write_rate` at the origin.
@@ -17,16 +17,16 @@ use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{Finding, RESOLUTION, millis, reads, standard_error};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// A result of the Python simulator: mean and 95 % half-width of 20 replications.
+/// A result of the Python simulator: mean and 95% half-width of 20 replications.
 struct Recorded(&'static str, f64, f64);
 
-/// The 97.5 % quantile of Student's t with 19 degrees of freedom, as in that simulator.
+/// The 97.5% quantile of Student's t with 19 degrees of freedom, as in that simulator.
 const T_975: f64 = 2.093;
-/// The 99.995 % quantile of Student's t with 38 degrees of freedom, for two sets of 20 trials.
+/// The 99.995% quantile of Student's t with 38 degrees of freedom, for two sets of 20 trials.
 const T_99995: f64 = 4.346;
 
-/// Asserts that the difference from the recorded result lies within its 99.99 % interval. There are
-/// more than a hundred comparisons, so one in ten random seeds would fail at 99.9 %.
+/// Asserts that the difference from the recorded result lies within its 99.99% interval. There are
+/// more than a hundred comparisons, so one in ten random seeds would fail at 99.9%.
 fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
     for &Recorded(figure, mean, half_width) in recorded {
         let estimate = estimate(found, figure);

@@ -36,7 +36,7 @@ struct Pair {
 }
 
 impl Pair {
-    /// The difference, in units of the margin of its joint 95 % interval. Intervals need not be
+    /// The difference, in units of the margin of its joint 95% interval. Intervals need not be
     /// symmetric, so each contributes the side that faces the other (G. Y. Zou, A. Donner,
     /// Construction of confidence limits about effect measures, Statistics in Medicine 27, 2008).
     fn distance(&self) -> f64 {
@@ -126,7 +126,7 @@ fn kept_by(sample: &Sample, case: &Case) -> Vec<&'static str> {
         .all(|it| 2 * it.drawn_count() <= u64::from(it.count));
     let samples_time = sample.periods.iter().any(|period| period.weight > 1);
     let thins_reads = case.populations.iter().any(|clients| {
-        let popularity = case.namespaces[clients.namespace].catalogue.popularity();
+        let popularity = case.namespaces[clients.namespace].catalog.popularity();
         let hottest = clients.reads_per_second() * popularity.share(KeyId(0), Time::ZERO);
         let thinned = sample.namespaces[clients.namespace.index()].thinned_reads;
         case.may_thin_reads_of(clients) && hottest >= 2.0 * thinned
@@ -153,7 +153,7 @@ fn case_of(text: &str, trials: u32, sample: &str) -> Case {
 fn summary_of(case: &Case) -> Summary {
     let cases = std::slice::from_ref(case);
     match experiment::run(cases, 2, Execution::Direct, &|_| true) {
-        Ok(outcomes) => experiment::summarise(&outcomes),
+        Ok(outcomes) => experiment::summarize(&outcomes),
         Err(error) => panic!("{error}"),
     }
 }
@@ -233,7 +233,7 @@ impl Findings {
     }
 }
 
-/// Of n joint 95 % intervals, 0.05 n miss by chance, with the binomial variance 0.0475 n times the
+/// Of n joint 95% intervals, 0.05 n miss by chance, with the binomial variance 0.0475 n times the
 /// number that miss together. Three standard deviations more are allowed, and no gross miss.
 fn assert_group_agrees(group: &str) {
     let path = repository::root().join("src/sim/tests/it/sampling/beside_full.toml");

@@ -57,7 +57,7 @@ writes = "8000/s"
 
 /// With 8,000 writes a second, each message waits for the slowest of about 8 before it: 2.7 ms
 /// instead of the 1 ms of its own jitter. The sample alone has too few writes for that.
-/// Two legs make that 3 % of a write to a majority.
+/// Two legs make that 3% of a write to a majority.
 #[test]
 #[ignore = "slow: three logs in full"]
 fn writes_wait_for_those_of_absent_keys() {
@@ -74,7 +74,7 @@ fn writes_wait_for_those_of_absent_keys() {
     }
 }
 
-/// Beside a full run, 0.36 % of such reads waited, and none in the sample.
+/// Beside a full run, 0.36% of such reads waited, and none in the sample.
 #[test]
 fn reads_that_wait_for_the_writes_of_all_keys_are_refused() {
     let follower = log(r#"consensus = { leader = "FRA", reads = "follower" }"#);
@@ -140,7 +140,7 @@ fn caches_that_depend_on_the_next_miss_are_refused() {
     }
 }
 
-/// Between near replicas, the groups in which acknowledgements leave add 2 % to a write.
+/// Between near replicas, the groups in which acknowledgments leave add 2% to a write.
 #[test]
 fn consensus_with_much_jitter_beside_its_delays_is_refused() {
     let far = log(r#"consensus.leader = "FRA""#);

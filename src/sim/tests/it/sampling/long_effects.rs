@@ -72,7 +72,7 @@ fn a_slow_limit_on_writes_rejects_as_a_dead_time() {
         client.users.writes = '30/s'";
     let accepted = complement(run(&scenario("24h", rest)).write("error_rate", "throttled"));
 
-    // 1 % is the error that the margin allows, and 2 % are three standard errors.
+    // 1% is the error that the margin allows, and 2% are three standard errors.
     assert!((accepted.value / 0.1 - 1.0).abs() < 0.03, "{accepted:?}");
 }
 
@@ -192,7 +192,7 @@ fn windows_are_no_shorter_than_saves_work() {
         fault.down = { what.replica-down.namespaces = ['kv'], start = '200d', for = '10s' }";
     let reads = run(&scenario("365d", rest)).read("throughput", "rate");
 
-    // There are about 10,000 simulated reads, so 5 % are five standard errors.
+    // There are about 10,000 simulated reads, so 5% are five standard errors.
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
 }
 

@@ -39,7 +39,7 @@ fn sample_of(case: &Case) -> &Sample {
 }
 
 /// The renewal formulas of a TTL cache (Jung, Berger, Balakrishnan, INFOCOM 2003), summed over all
-/// ranks by an independent script, give 49.5 % hits and 28.6 % stale reads.
+/// ranks by an independent script, give 49.5% hits and 28.6% stale reads.
 #[test]
 #[ignore = "slow: five trials of a million operations"]
 fn a_planet_has_the_hits_and_stale_reads_of_the_formulas() {
@@ -141,7 +141,7 @@ fn strata_and_periods_cover_everything_once() {
             }
             assert_eq!(
                 next as usize,
-                case.namespaces[0].catalogue.count(),
+                case.namespaces[0].catalog.count(),
                 "{setting}"
             );
         }

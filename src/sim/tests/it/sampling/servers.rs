@@ -44,7 +44,7 @@ fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
         {rest}"})
 }
 
-/// Half the length of the 95 % interval.
+/// Half the length of the 95% interval.
 fn margin(estimate: Estimate) -> f64 {
     let (low, high) = estimate.interval.expect("several trials have an interval");
     (high - estimate.value).max(estimate.value - low)
@@ -78,7 +78,7 @@ fn erlang_b(servers: u32, offered: f64) -> f64 {
 /// In M/M/c with the load ρ, the share C = B / (1 − ρ (1 − B)) waits, for C S / (c (1 − ρ)) on
 /// average. By Little's law a million times as many requests wait.
 ///
-/// 100,000 operations give the load to 0.3 %. At 95 % that moves the mean wait of a trial by 14 %.
+/// 100,000 operations give the load to 0.3%. At 95% that moves the mean wait of a trial by 14%.
 #[test]
 #[ignore = "slow"]
 fn waits_follow_erlang_c() {

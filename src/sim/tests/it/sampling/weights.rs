@@ -339,7 +339,7 @@ fn a_window_is_spread_over_the_slices_of_its_period() {
     let writes: Vec<u64> = kv.timeline.iter().map(|it| it.counts.writes).collect();
     assert_sixtieths("writes", &writes, kv.all.op(OpKind::Write).started());
 
-    // The histograms of slices resolve 1 %.
+    // The histograms of slices resolve 1%.
     let p99 = reads.latency.quantile(0.99).expect("there are reads");
     let mut waited = 0;
     for (slice, reads) in kv.timeline.iter().zip(&kv.all.timeline) {

@@ -102,7 +102,7 @@ fn a_split_that_outlasts_the_trial_counts() {
     agrees("lost", lost(&found), 90.0 / 190.0);
 }
 
-/// `a` and its backup `b` are cut off from three others. The acknowledgements of `b` let `a` go on,
+/// `a` and its backup `b` are cut off from three others. The acknowledgments of `b` let `a` go on,
 /// and both drop these writes in the end: 60/190, as above. Without a backup on its side, `a`
 /// acknowledges nothing, and nothing is lost.
 #[test]

@@ -36,7 +36,7 @@ fn stale_reads(found: &Finding) -> f64 {
 }
 
 /// A measured lag is the time from a commit until the backup has the write. So half of the writes
-/// take longer than p50, 5 % longer than p95, and 1 % longer than p99. A running maximum of
+/// take longer than p50, 5% longer than p95, and 1% longer than p99. A running maximum of
 /// independent lags had a median of 7.5 s at 50 writes per second.
 #[test]
 #[ignore = "slow"]
@@ -150,7 +150,7 @@ fn read_back_at_standby(settings: &str) -> Finding {
     run(&text.text())
 }
 
-/// With an acknowledgement on receipt, a write takes the round trip of 1 ms, and each read-back
+/// With an acknowledgment on receipt, a write takes the round trip of 1 ms, and each read-back
 /// comes before the replay at 20.5 ms. Otherwise it takes 21 ms, and none does. PostgreSQL 15 was
 /// measured with `on` at 1.0 ms and 199 of 200, and with `remote_apply` at 23.9 ms and 0 of 200.
 #[test]
@@ -167,7 +167,7 @@ fn a_backup_acknowledges_before_or_after_it_applies() {
     }
 }
 
-/// The backup receives a write after 10 ms and applies it after 30 ms. An acknowledgement on
+/// The backup receives a write after 10 ms and applies it after 30 ms. An acknowledgment on
 /// receipt commits it at 10 ms, so reads are stale for exactly 20 ms.
 #[test]
 fn isolated_writes_are_received_and_then_applied() {
@@ -218,8 +218,8 @@ fn each_replica_has_its_own_lags() {
 /// A write commits at 80 ms, by the vote of `b`.
 ///
 /// - With a lag of 120 ms, `c` receives it at 160 ms and the notice at 240 ms. MongoDB 8.3 was
-///   measured with these delays: 16 % of the reads were stale with the read concern "local", and
-///   31 % with "majority".
+///   measured with these delays: 16% of the reads were stale with the read concern "local", and
+///   31% with "majority".
 /// - Replays end 40 ms + `replay_lag` after the start, and the notice arrives at 120 ms. Votes do
 ///   not wait for them.
 #[test]
@@ -333,7 +333,7 @@ fn reads_ahead_with_cut_off_leader(warmup: &str, duration: &str) -> f64 {
 }
 
 /// The leader `a` is cut off at 2 s with the only writers. It serves their writes, which never
-/// commit, until another leader is elected by 4.1 s. Afterwards no member returns one of them.
+/// commit, until another leader is elected by 4.1 s. Afterward no member returns one of them.
 #[test]
 fn writes_that_never_commit_are_rolled_back() {
     // Half of the reads are at `a`, where more than 1 − e⁻²·⁵ of the keys have been written.

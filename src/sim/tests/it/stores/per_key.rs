@@ -82,7 +82,7 @@ fn the_owner_of_each_key_loses_no_update() {
 }
 
 /// Half of the keys are in `b`, and no other replica answers for them. The outage ends with the
-/// trial, so the reads of the last 200 ms succeed: 0.2 % of all.
+/// trial, so the reads of the last 200 ms succeed: 0.2% of all.
 #[test]
 fn an_outage_fails_only_the_keys_of_its_replica() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");

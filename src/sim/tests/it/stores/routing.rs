@@ -37,7 +37,7 @@ fn application(replicas: &str, replication: &str) -> String {
 const ORDERS: [&str; 2] = ["['primary', 'r1', 'r2']", "['r1', 'r2', 'primary']"];
 
 /// A replica that is 1 s behind is stale if the key was written in the last second. The round trip
-/// changes this by 0.05 % of its value.
+/// changes this by 0.05% of its value.
 fn stale_at_follower() -> f64 {
     1.0 - (-0.1_f64).exp()
 }
@@ -46,7 +46,7 @@ fn backups(read_from: &str) -> String {
     format!("primary-backup = {{ primary = 'primary', lag = '1s', read_from = '{read_from}' }}")
 }
 
-/// Two of three reads go to a follower: 6.3 % are stale, whichever replica is listed first.
+/// Two of three reads go to a follower: 6.3% are stale, whichever replica is listed first.
 #[test]
 #[ignore = "slow"]
 fn equally_near_replicas_share_the_reads() {
@@ -119,8 +119,8 @@ fn random_reads_avoid_replicas_that_are_down() {
     }
 }
 
-/// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All answers to
-/// a read arrive at the same instant, so each replica decides a third of the reads.
+/// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All answers
+/// to a read arrive at the same instant, so each replica decides a third of the reads.
 #[test]
 #[ignore = "slow"]
 fn no_replica_wins_all_races() {
@@ -339,7 +339,7 @@ fn reversed(sample: &Sample) -> Option<Sample> {
     Some(sample.with(&format!("namespace.kv.replicas = {replicas:?}")))
 }
 
-/// The interval at twice its width. Thousands of figures are compared, so 95 % would not do.
+/// The interval at twice its width. Thousands of figures are compared, so 95% would not do.
 /// `None` for a handful of observations, such as the few operations that beat their timeout.
 fn widened(estimate: Estimate) -> Option<(f64, f64)> {
     if estimate.n < 30 {

@@ -50,7 +50,7 @@ fn assert_same_as_whole_trial(sample: &Sample) -> usize {
     let keys: usize = case
         .namespaces
         .iter()
-        .map(|namespace| namespace.catalogue.count())
+        .map(|namespace| namespace.catalog.count())
         .sum();
     if case.keys_are_independent() && keys > 1 {
         let steps = &whole.trace.steps;

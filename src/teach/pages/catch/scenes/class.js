@@ -99,7 +99,7 @@ function paintClass(chart, drawings, isRevealed) {
   if (drawings.length > 0) {
     const opacity = Math.max(0.3, 1 / Math.sqrt(drawings.length));
     for (const drawing of drawings) {
-      chart.stroke(drawing.entries(), { colour: "dog", width: 2.5, opacity });
+      chart.stroke(drawing.entries(), { color: "dog", width: 2.5, opacity });
     }
     chart.line(eachSecond((time) => median(drawings.map((drawing) => drawing[time]))));
   }

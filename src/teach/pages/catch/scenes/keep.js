@@ -63,7 +63,7 @@ function paintKeep(readers) {
     [GOAL_SECONDS, 0],
     [GOAL_SECONDS, 1],
   ];
-  chart.stroke(goalLine, { colour: "sea", width: 6 });
+  chart.stroke(goalLine, { color: "sea", width: 6 });
   chart.stroke(goalLine, { width: 2, dashes: [6, 7] });
   chart.timeLabel(`${GOAL_SECONDS} s`, GOAL_SECONDS, "left");
 

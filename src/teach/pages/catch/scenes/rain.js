@@ -69,7 +69,7 @@ class Rain {
     this.paintLines();
   }
 
-  /** Readers are grey dots until they land: nobody knows yet what they see. */
+  /** Readers are gray dots until they land: nobody knows yet what they see. */
   paintFalling() {
     const { chart, clock } = this;
     for (let index = this.landedCount(); index < readersStartedBy(clock); index += 1) {
@@ -91,7 +91,7 @@ class Rain {
 
     const revealedSeconds = Math.ceil((SPAN * (clock - ALL_LANDED)) / REVEAL_SECONDS);
     chart.line(trueLine(MINUTE).slice(0, revealedSeconds + 1), TRUE_LINE_STYLE);
-    if (friend) chart.line(friend, { colour: "soft", width: 4, dashes: [12, 9] });
+    if (friend) chart.line(friend, { color: "soft", width: 4, dashes: [12, 9] });
     if (drawing) chart.line(drawing);
     if (revealedSeconds >= MINUTE)
       chart.tag("truth", chart.x(54), chart.y(shareOfDogs(54, MINUTE)));

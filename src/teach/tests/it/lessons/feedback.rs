@@ -10,7 +10,7 @@ fn predict(lesson: &Lesson, prediction: f64) -> Value {
     ask(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
-/// By hand. The answers are 63 ms, 76 %, 117 s, 80 %, 63 % and 2 %.
+/// By hand. The answers are 63 ms, 76%, 117 s, 80%, 63% and 2%.
 #[test]
 fn close_means_close() {
     let examples = [
@@ -33,12 +33,12 @@ fn close_means_close() {
         (10, 2.2, "Close"),
     ];
 
-    for (number, prediction, judgement) in examples {
+    for (number, prediction, judgment) in examples {
         let lesson = lesson(number);
         let said = lesson.figure.unit.write(prediction);
         assert_eq!(
             predict(lesson, prediction)["heading"],
-            format!("{judgement}: you predicted {said}."),
+            format!("{judgment}: you predicted {said}."),
             "lesson {number}"
         );
     }
@@ -93,7 +93,7 @@ fn one_option_is_right_and_the_others_lead_to_it() {
     }
 }
 
-/// Expected: 0.26 % for 20 s by the formula in the notes of lesson 6, with the chance of 200 writes.
+/// Expected: 0.26% for 20 s by the formula in the notes of lesson 6, with the chance of 200 writes.
 #[test]
 fn a_wrong_ttl_is_simulated() {
     let feedback = predict(lesson(6), 20.0);

@@ -36,17 +36,26 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
             assert_eq!(lesson.figure.namespace, None, "{}", lesson.name);
         }
 
-        // Each goal is in the words of the story, and the first shows no second value of the figure.
-        let goals = start["goals"].as_array().unwrap();
-        assert_eq!(goals.len(), lesson.goals.len(), "{}", lesson.name);
-        for goal in goals {
-            let is_worded = lesson.goals.values().any(|label| goal["label"] == **label);
-            assert!(is_worded, "{}: {goal}", lesson.name);
+        // Each threshold is in the words of the story, and the first shows no second value of the
+        // figure.
+        let thresholds = start["thresholds"].as_array().unwrap();
+        assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
+        for threshold in thresholds {
+            let is_worded = lesson
+                .thresholds
+                .values()
+                .any(|label| threshold["label"] == **label);
+            assert!(is_worded, "{}: {threshold}", lesson.name);
         }
-        let has_other_goal =
+        let has_other_threshold =
             lesson.figure.reading == Reading::Setting || lesson.name.starts_with("01");
-        if !has_other_goal {
-            assert_eq!(goals[0]["value"], lesson.figure.text(), "{}", lesson.name);
+        if !has_other_threshold {
+            assert_eq!(
+                thresholds[0]["value"],
+                lesson.figure.text(),
+                "{}",
+                lesson.name
+            );
         }
     }
 }
@@ -110,7 +119,7 @@ fn no_text_for_students_has_a_key_or_code() {
 /// Expected: what the hints and summaries say about these settings.
 #[test]
 #[ignore = "slow"]
-fn shortcuts_miss_a_goal_and_second_ways_do_not() {
+fn shortcuts_miss_a_threshold_and_second_ways_do_not() {
     let attempts: [(usize, &[&str], bool); 13] = [
         (1, &["2"], false),
         (2, &["3", "1"], false),

@@ -1,4 +1,5 @@
-//! Goals: limits that the results must meet, such as `stale_rate{location="Singapore"} < 0.1%`.
+//! Thresholds: limits that the results must meet, such as
+//! `stale_rate{location="Singapore"} < 0.1%`.
 //!
 //! The objective names its figure in the same way, so it is parsed here, too.
 
@@ -11,29 +12,29 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::{Case, Goal, Objective, Selection};
+use edgelag_model::case::{Case, Objective, Selection, Threshold};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
 use comparison::parse_comparison;
 use names::label_error;
 use subject::{parse_subject, parse_whole_subject};
-use syntax::{GoalError, Scanner, collapse_spaces, remove_spaces};
+use syntax::{Scanner, ThresholdError, collapse_spaces, remove_spaces};
 
-pub(crate) use labels::GoalContext;
+pub(crate) use labels::ThresholdContext;
 pub(crate) use names::is_metric;
 
-/// Gives a case the goals, the objective and the metrics to show of its file.
+/// Gives a case the thresholds, the objective and the metrics to show of its file.
 ///
 /// # Errors
-/// The first error of each goal; if they have none, that of the objective or of `show`.
-pub(crate) fn set_goals(
+/// The first error of each threshold; if they have none, that of the objective or of `show`.
+pub(crate) fn set_thresholds(
     case: &mut Case,
     file: &ScenarioFile,
     document: &Document,
 ) -> Result<(), Diagnostics> {
-    let context = GoalContext::new(case);
-    let goals = parse_goals(&file.require, document, &context)?;
+    let context = ThresholdContext::new(case);
+    let thresholds = parse_thresholds(&file.require, document, &context)?;
     let objective = resolve_objective(file, document, &context)?;
 
     let mut shown = Vec::new();
@@ -43,22 +44,22 @@ pub(crate) fn set_goals(
         shown.extend(subject.selections);
     }
 
-    case.goals = goals;
+    case.thresholds = thresholds;
     case.objective = objective;
     case.shown = shown;
     Ok(())
 }
 
-/// Parses the goals of a scenario and checks the names in them.
+/// Parses the thresholds of a scenario and checks the names in them.
 ///
 /// # Errors
-/// The first error of each goal.
-pub(crate) fn parse_goals(
+/// The first error of each threshold.
+pub(crate) fn parse_thresholds(
     texts: &[Spanned<String>],
     document: &Document,
-    context: &GoalContext,
-) -> Result<Vec<Goal>, Diagnostics> {
-    let mut goals = Vec::new();
+    context: &ThresholdContext,
+) -> Result<Vec<Threshold>, Diagnostics> {
+    let mut thresholds = Vec::new();
     let mut errors = Vec::new();
     let mut first_places: BTreeMap<String, SourceRange> = BTreeMap::new();
 
@@ -67,7 +68,7 @@ pub(crate) fn parse_goals(
         if let Some(first_place) = first_places.get(&without_spaces) {
             errors.push(
                 Diagnostic::new(
-                    "the same goal is listed twice",
+                    "the same threshold is listed twice",
                     text.span(),
                     "repeated here",
                 )
@@ -77,8 +78,8 @@ pub(crate) fn parse_goals(
         }
         first_places.insert(without_spaces, text.span());
 
-        match parse_goal(text.get_ref(), context) {
-            Ok(parsed) => goals.extend(parsed),
+        match parse_threshold(text.get_ref(), context) {
+            Ok(parsed) => thresholds.extend(parsed),
             Err(error) => {
                 let error = label_error(text.get_ref(), context).unwrap_or(error);
                 errors.push(error.into_diagnostic(text, document));
@@ -87,28 +88,31 @@ pub(crate) fn parse_goals(
     }
 
     Diagnostics::check(errors)?;
-    Ok(goals)
+    Ok(thresholds)
 }
 
-/// Parses one text into a goal for each figure that it limits.
-fn parse_goal(text: &str, context: &GoalContext) -> Result<Vec<Goal>, GoalError> {
+/// Parses one text into a threshold for each figure that it limits.
+fn parse_threshold(
+    text: &str,
+    context: &ThresholdContext,
+) -> Result<Vec<Threshold>, ThresholdError> {
     let mut scanner = Scanner::new(text);
     let subject = parse_subject(&mut scanner, context)?;
     let (operator, limit) = parse_comparison(&mut scanner, &subject)?;
 
-    let goals = subject.selections.into_iter().map(|selection| Goal {
+    let thresholds = subject.selections.into_iter().map(|selection| Threshold {
         text: collapse_spaces(text),
         selection,
         operator,
         limit,
     });
-    Ok(goals.collect())
+    Ok(thresholds.collect())
 }
 
 fn resolve_objective(
     file: &ScenarioFile,
     document: &Document,
-    context: &GoalContext,
+    context: &ThresholdContext,
 ) -> Result<Option<Objective>, Diagnostic> {
     let text = match (&file.minimize, &file.maximize) {
         (None, None) => return Ok(None),
@@ -132,7 +136,7 @@ fn resolve_objective(
     }))
 }
 
-fn parse_objective(text: &str, context: &GoalContext) -> Result<Selection, GoalError> {
+fn parse_objective(text: &str, context: &ThresholdContext) -> Result<Selection, ThresholdError> {
     let subject = parse_whole_subject(text, context)?;
 
     let [selection] = subject.selections.as_slice() else {
@@ -143,7 +147,7 @@ fn parse_objective(text: &str, context: &GoalContext) -> Result<Selection, GoalE
             .collect();
         let message = format!("`{}` stands for more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));
-        return Err(GoalError::new(0..text.len(), message).help(help));
+        return Err(ThresholdError::new(0..text.len(), message).help(help));
     };
 
     Ok(selection.clone())

@@ -1,9 +1,9 @@
-//! Runs with goals: answers about what is untested, and searches that can be repeated.
+//! Runs with thresholds: answers about what is untested, and searches that can be repeated.
 
 use indoc::indoc;
 
 use edgelag_test_support::assessed::{check, value_of};
-use edgelag_test_support::fixtures::goals::{EXACT, MIX, TTL, requiring, with_cache};
+use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, TTL, requiring, with_cache};
 
 use crate::edgelag::Folder;
 use crate::sweep::finish_after_kills;
@@ -20,8 +20,8 @@ fn with_rare_writes() -> String {
     format!("{}{outage}", EXACT.replace(MIX, mix))
 }
 
-fn answer(goals: &[&str], text: &str, code: i32) -> String {
-    let folder = Folder::empty().file("s.toml", requiring(goals, text));
+fn answer(thresholds: &[&str], text: &str, code: i32) -> String {
+    let folder = Folder::empty().file("s.toml", requiring(thresholds, text));
     folder.edgelag("run s.toml").run().exits(code).stdout()
 }
 
@@ -51,8 +51,11 @@ fn a_time_without_answers_is_the_longest_whatever_the_limit() {
         .replace("'0.1s'", "'10s'")
         .replace("0.995, write = 0.005", "0.999, write = 0.001");
 
-    for goal in ["longest_outage < 11s", "longest_outage < 60s"] {
-        assert!(value_of(&check(goal, &text)).value() > 9.9, "{goal}");
+    for threshold in ["longest_outage < 11s", "longest_outage < 60s"] {
+        assert!(
+            value_of(&check(threshold, &text)).value() > 9.9,
+            "{threshold}"
+        );
     }
     let rare = text.replace("40/s", "0.2/s");
     let said = answer(
@@ -85,7 +88,7 @@ fn an_outage_does_not_hide_stale_reads() {
     assert!(said.contains("must be < 4%"), "{said}");
 }
 
-/// A folder in which `run s.toml` searches for the longest TTL that meets a goal.
+/// A folder in which `run s.toml` searches for the longest TTL that meets a threshold.
 fn folder_with_search() -> Folder {
     Folder::empty().file("s.toml", requiring(&["stale_rate < 22%"], TTL))
 }

@@ -1,12 +1,12 @@
-//! The checks of goals in `goals.csv`, `run.json` and the exit code.
+//! The checks of thresholds in `thresholds.csv`, `run.json` and the exit code.
 
 use serde_json::json;
 
-use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
 
 use crate::edgelag::Folder;
 
-const GOALS: &str = "results/s/goals.csv";
+const THRESHOLDS: &str = "results/s/thresholds.csv";
 
 /// Runs a scenario that must end with this exit code.
 #[track_caller]
@@ -19,7 +19,7 @@ fn run(text: String, code: i32) -> Folder {
 /// By hand: reads take 80 ms, and nobody has a session.
 #[test]
 fn the_exit_code_is_that_of_the_worst_status() {
-    for (goal, code, status, reason) in [
+    for (threshold, code, status, reason) in [
         ("read.p99 < 81ms", 0, "pass", ""),
         ("read.p99 < 79ms", 1, "fail", ""),
         (
@@ -29,7 +29,7 @@ fn the_exit_code_is_that_of_the_worst_status() {
             "untested",
         ),
     ] {
-        let rows = run(requiring(&[goal, "stale_rate == 0"], EXACT), code).table(GOALS);
+        let rows = run(requiring(&[threshold, "stale_rate == 0"], EXACT), code).table(THRESHOLDS);
         assert_eq!(&rows[0]["status"], status);
         assert_eq!(&rows[0]["reason"], reason);
     }
@@ -38,7 +38,7 @@ fn the_exit_code_is_that_of_the_worst_status() {
 #[test]
 fn the_objective_has_a_row_with_the_status_of_the_case() {
     let text = format!("minimize = 'write.mean'\n{EXACT}");
-    let rows = run(requiring(&["read.max < 79ms"], &text), 1).table(GOALS);
+    let rows = run(requiring(&["read.max < 79ms"], &text), 1).table(THRESHOLDS);
 
     let cells = ["kind", "metric", "value", "unit", "limit", "status"];
     assert_eq!(
@@ -57,11 +57,11 @@ fn names_with_special_characters_are_escaped() {
     let text = EXACT
         .replace("namespace.kv", r#"namespace."=<b>\"q\"</b>""#)
         .replace(r#"namespace = "kv""#, r#"namespace = '=<b>"q"</b>'"#);
-    let goal = r#"read{namespace="=<b>\"q\"</b>"}.p99 < 50ms"#;
-    let folder = run(requiring(&[goal], &text), 1);
-    let rows = folder.table(GOALS);
+    let threshold = r#"read{namespace="=<b>\"q\"</b>"}.p99 < 50ms"#;
+    let folder = run(requiring(&[threshold], &text), 1);
+    let rows = folder.table(THRESHOLDS);
 
-    assert_eq!(&rows[0]["goal"], goal);
+    assert_eq!(&rows[0]["threshold"], threshold);
     assert_eq!(&rows[0]["namespace"], r#"'=<b>"q"</b>"#);
     assert!(
         !folder
@@ -71,7 +71,7 @@ fn names_with_special_characters_are_escaped() {
 
     let manifest = folder.json("results/s/run.json");
     assert_eq!(
-        manifest["goals"],
+        manifest["thresholds"],
         json!({ "pass": 0, "inconclusive": 0, "fail": 1 })
     );
 }

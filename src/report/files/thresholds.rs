@@ -1,4 +1,4 @@
-//! `goals.csv`: how each case does against each goal, and its objective.
+//! `thresholds.csv`: how each case does against each threshold, and its objective.
 
 use edgelag_experiment::{Assessment, Check, FigureValue};
 use edgelag_model::case::{Objective, Selection};
@@ -9,7 +9,7 @@ use crate::contents::Report;
 use crate::text::format::csv_number;
 
 /// A row of the table, without the cells that all rows of a case share.
-struct GoalRow<'r> {
+struct ThresholdRow<'r> {
     text: &'r str,
     kind: &'static str,
     selection: &'r Selection,
@@ -20,26 +20,26 @@ struct GoalRow<'r> {
 }
 
 pub(super) fn table(report: &Report) -> CsvTable {
-    let mut table = CsvTable::new("goals.csv");
+    let mut table = CsvTable::new("thresholds.csv");
     for assessment in &report.assessments {
         for check in &assessment.checks {
-            table.add(GoalRow::for_check(assessment, check).to_line(report, assessment));
+            table.add(ThresholdRow::for_check(assessment, check).to_line(report, assessment));
         }
         if let Some(objective) = &assessment.objective_definition {
-            let row = GoalRow::for_objective(assessment, objective);
+            let row = ThresholdRow::for_objective(assessment, objective);
             table.add(row.to_line(report, assessment));
         }
     }
     table
 }
 
-impl<'r> GoalRow<'r> {
-    fn for_check(assessment: &'r Assessment, check: &'r Check) -> GoalRow<'r> {
-        let goal = &check.goal;
-        GoalRow {
-            text: &goal.text,
+impl<'r> ThresholdRow<'r> {
+    fn for_check(assessment: &'r Assessment, check: &'r Check) -> ThresholdRow<'r> {
+        let threshold = &check.threshold;
+        ThresholdRow {
+            text: &threshold.text,
             kind: "require",
-            selection: &goal.selection,
+            selection: &threshold.selection,
             value: check.value.as_ref().ok(),
             check: Some(check),
             status: assessment.status_of(check).name(),
@@ -47,12 +47,12 @@ impl<'r> GoalRow<'r> {
         }
     }
 
-    fn for_objective(assessment: &'r Assessment, objective: &'r Objective) -> GoalRow<'r> {
+    fn for_objective(assessment: &'r Assessment, objective: &'r Objective) -> ThresholdRow<'r> {
         let reason = match assessment.objective {
             Some(Err(missing)) => Some(missing.name()),
             _ => None,
         };
-        GoalRow {
+        ThresholdRow {
             text: &objective.text,
             kind: objective.sense(),
             selection: &objective.selection,
@@ -65,7 +65,7 @@ impl<'r> GoalRow<'r> {
 
     fn to_line(&self, report: &Report, assessment: &Assessment) -> Line {
         let figure = self.selection.figure;
-        let goal = self.check.map(|check| &check.goal);
+        let threshold = self.check.map(|check| &check.threshold);
         let estimate = self.value.map(|value| value.estimate);
 
         let key = Line::for_case(report.scenario, &assessment.case)
@@ -77,8 +77,8 @@ impl<'r> GoalRow<'r> {
             .optional_number(estimate.map(|estimate| estimate.value))
             .plain(figure.unit().in_files().name())
             .interval(estimate.and_then(|estimate| estimate.interval), csv_number)
-            .name(goal.map_or("", |goal| goal.operator.symbol()))
-            .optional_number(goal.map(|goal| goal.limit))
+            .name(threshold.map_or("", |threshold| threshold.operator.symbol()))
+            .optional_number(threshold.map(|threshold| threshold.limit))
             .plain(self.status)
             .optional(self.reason)
             .plain(assessment.trials)

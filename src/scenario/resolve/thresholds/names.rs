@@ -2,8 +2,8 @@
 
 use edgelag_model::case::{Figure, METRICS, Measure, Metric, OpLabel, Stat};
 
-use crate::resolve::goals::labels::GoalContext;
-use crate::resolve::goals::syntax::{GoalError, Lexeme};
+use crate::resolve::thresholds::labels::ThresholdContext;
+use crate::resolve::thresholds::syntax::{Lexeme, ThresholdError};
 use crate::text::nearest;
 
 /// Parts of other words for a metric, each with its name.
@@ -25,8 +25,8 @@ const SYNONYMS: [(&str, &str); 15] = [
     ("price", "cost"),
 ];
 
-/// Parts of words for the complement of a metric, with what to write instead. Replacing only the name
-/// would invert the threshold.
+/// Parts of words for the complement of a metric, with what to write instead. Replacing only the
+/// name would invert the threshold.
 const COMPLEMENTS: [(&[&str], &str); 2] = [
     (
         &["availab", "success", "uptime"],
@@ -49,7 +49,7 @@ pub(super) fn operation_named(word: &str) -> Option<OpLabel> {
     }
 }
 
-pub(super) fn unknown_metric_error(name: &Lexeme) -> GoalError {
+pub(super) fn unknown_metric_error(name: &Lexeme) -> ThresholdError {
     let lowercase = name.text.to_lowercase();
     let help = if let Some(help) = help_for_complement(&lowercase) {
         help.to_owned()
@@ -60,7 +60,7 @@ pub(super) fn unknown_metric_error(name: &Lexeme) -> GoalError {
     };
 
     let message = format!("unknown metric `{}`", name.text);
-    GoalError::new(name.range.clone(), message).help(help)
+    ThresholdError::new(name.range.clone(), message).help(help)
 }
 
 fn help_for_complement(words: &str) -> Option<&'static str> {
@@ -110,17 +110,17 @@ fn name_with_same_words<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str>
     })
 }
 
-/// A better error for an invalid goal that begins with a label from the tables of results. For
+/// A better error for an invalid threshold that begins with a label from the tables of results. For
 /// `read p99`, the error suggests `read.p99`.
 ///
 /// Returns `None` if the text begins neither with a label of several words nor with a namespace.
-pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError> {
+pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<ThresholdError> {
     let label = text.split(['<', '>', '=', '!', '{']).next()?.trim_end();
     if let Some((namespace, figure)) = label.split_once('.')
         && context.namespaces.contains(&namespace)
         && !is_metric(namespace)
     {
-        let error = GoalError::new(
+        let error = ThresholdError::new(
             0..namespace.len(),
             format!("`{namespace}` is a namespace, not a metric"),
         );
@@ -139,7 +139,7 @@ pub(super) fn label_error(text: &str, context: &GoalContext) -> Option<GoalError
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
     };
-    let error = GoalError::new(0..label.len(), format!("unknown metric `{label}`"));
+    let error = ThresholdError::new(0..label.len(), format!("unknown metric `{label}`"));
     Some(error.help(format!("write it as `{name}`")))
 }
 

@@ -37,56 +37,56 @@ fn excludes(interval: Option<(f64, f64)>, truth: f64) -> bool {
 #[derive(Debug)]
 struct ErrorRates {
     /// The verdict is that the first series lies on one side of its true mean.
-    of_goals: f64,
+    of_thresholds: f64,
     /// The verdict is that one series is better than the other.
     of_comparisons: f64,
 }
 
 fn error_rates(analyses: InterimAnalyses) -> ErrorRates {
-    let mut wrong_goals = 0;
+    let mut wrong_thresholds = 0;
     let mut wrong_comparisons = 0;
     for run in 0..RUNS {
         let mut rng = RngStream::for_trial(run, 0).rng();
         let first_series = series(&mut rng);
         let second_series = series(&mut rng);
 
-        let mut goal_is_wrong = false;
+        let mut threshold_is_wrong = false;
         let mut comparison_is_wrong = false;
         for trials in TRIALS {
             let first = mean(&first_series[..trials]).with_interim_interval(analyses);
             let second = mean(&second_series[..trials]).with_interim_interval(analyses);
             let gap = difference(&first, &second, Outcomes::MayDiffer);
-            goal_is_wrong |= excludes(first.estimate.interval, TRUE_MEAN);
+            threshold_is_wrong |= excludes(first.estimate.interval, TRUE_MEAN);
             comparison_is_wrong |= excludes(gap.interval, 0.0);
         }
-        wrong_goals += u32::from(goal_is_wrong);
+        wrong_thresholds += u32::from(threshold_is_wrong);
         wrong_comparisons += u32::from(comparison_is_wrong);
     }
 
     ErrorRates {
-        of_goals: f64::from(wrong_goals) / RUNS as f64,
+        of_thresholds: f64::from(wrong_thresholds) / RUNS as f64,
         of_comparisons: f64::from(wrong_comparisons) / RUNS as f64,
     }
 }
 
-/// Student's interval is exact for normal values, so by Bonferroni's inequality at most 5 % of runs
+/// Student's interval is exact for normal values, so by Bonferroni's inequality at most 5% of runs
 /// give a wrong verdict at any of five analyses; three standard deviations of the binomial are 1.2
-/// points. Without the adjustment more than twice 5 % would.
+/// points. Without the adjustment more than twice 5% would.
 #[test]
 #[ignore = "slow"]
 fn five_interim_analyses_err_in_at_most_one_of_twenty_runs() {
     let adjusted = error_rates(InterimAnalyses::new(5));
-    for rate in [adjusted.of_goals, adjusted.of_comparisons] {
+    for rate in [adjusted.of_thresholds, adjusted.of_comparisons] {
         assert!((0.015..=0.062).contains(&rate), "{adjusted:?}");
     }
 
     let unadjusted = error_rates(InterimAnalyses::ONE);
-    for rate in [unadjusted.of_goals, unadjusted.of_comparisons] {
+    for rate in [unadjusted.of_thresholds, unadjusted.of_comparisons] {
         assert!(rate > 0.1, "{unadjusted:?}");
     }
 }
 
-/// By hand: t(3) is 3.18245 at 97.5 % and 4.17653 at 98.75 % (tables). For two analyses the
+/// By hand: t(3) is 3.18245 at 97.5% and 4.17653 at 98.75% (tables). For two analyses the
 /// interval of 1, 2, 3, 4, with a standard error of 0.645497, is 2.5 ± 2.69594, cut at 0.
 #[test]
 fn the_interval_for_two_interim_analyses() {

@@ -1,11 +1,11 @@
-//! Goals in scenarios with faults and peaks, which a long run must not dilute.
+//! Thresholds in scenarios with faults and peaks, which a long run must not dilute.
 
 use indoc::indoc;
 
 use edgelag_experiment::{Check, Status};
 use edgelag_model::case::{Figure, Phase, Stage};
 use edgelag_test_support::assessed::{assess, check, value_of};
-use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
 use edgelag_test_support::incidents::{BURST, OUTAGE};
 use edgelag_test_support::lab;
 
@@ -16,17 +16,17 @@ fn assert_between(check: &Check, least: f64, most: f64) {
 }
 
 /// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
-/// That is 92 % of the fault, and 0.76 % of the run.
+/// That is 92% of the fault, and 0.76% of the run.
 #[test]
 fn failures_are_those_during_the_fault() {
-    let goals = [
+    let thresholds = [
         "read.error_rate < 1%",
         "error_rate{during=outage} < 1%",
         "error_rate{during=*} < 2%",
         "longest_outage < 30s",
         "failed_after < 1%",
     ];
-    let checks = assess(&goals, OUTAGE).checks;
+    let checks = assess(&thresholds, OUTAGE).checks;
 
     for check in &checks[..2] {
         assert_eq!(check.status, Status::Fail);
@@ -42,10 +42,10 @@ fn failures_are_those_during_the_fault() {
     assert_eq!(checks[4].status, Status::Pass);
 }
 
-/// A slow link fails no read. Over both faults, only 55 / 660 = 8 % of the reads fail.
+/// A slow link fails no read. Over both faults, only 55 / 660 = 8% of the reads fail.
 #[test]
 #[ignore = "slow"]
-fn the_worst_fault_counts_unless_a_goal_names_one() {
+fn the_worst_fault_counts_unless_a_threshold_names_one() {
     let slow = indoc! {"
         [fault.slow]
         what.link-slow = { from = 'IAD', to = 'FRA', added = '1ms' }
@@ -105,7 +105,7 @@ fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
 
 /// The fault fails all reads for a minute, which is less than 1% of the run.
 #[test]
-fn a_goal_for_a_city_is_checked_during_the_fault() {
+fn a_threshold_for_a_city_is_checked_during_the_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
     assert_eq!(during_fault.status, Status::Fail);
 
@@ -115,7 +115,7 @@ fn a_goal_for_a_city_is_checked_during_the_fault() {
 
 #[test]
 fn invalid_periods_are_refused() {
-    for (goal, expected) in [
+    for (threshold, expected) in [
         ("error_rate{during=outrage} < 1%", "did you mean `outage`?"),
         (
             "cost{during=outage} < 1 USD",
@@ -123,28 +123,28 @@ fn invalid_periods_are_refused() {
         ),
         ("read{location=FRA}.p50 < 1s", "only for the whole run"),
     ] {
-        let said = lab::try_load(&requiring(&[goal], OUTAGE), "").unwrap_err();
+        let said = lab::try_load(&requiring(&[threshold], OUTAGE), "").unwrap_err();
         assert!(said.contains(expected), "{said}");
     }
 }
 
 /// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so it is
 /// always busy and half of them are rejected. Over the run, its load is (180 · 0.25 + 60) / 240 =
-/// 44 %.
+/// 44%.
 #[test]
 fn the_load_of_servers_is_that_of_the_peak() {
-    let goals = [
+    let thresholds = [
         "utilization < 80%",
         "utilization{during=sale} < 80%",
         "error_rate < 40%",
         "utilization{during=*}.rate < 80%",
     ];
-    let checks = assess(&goals, BURST).checks;
+    let checks = assess(&thresholds, BURST).checks;
 
     assert_between(&checks[0], 0.999, 1.001);
     assert_between(&checks[1], 0.999, 1.001);
     assert_between(&checks[2], 0.485, 0.515);
     assert_between(&checks[3], 0.43, 0.45);
-    assert_eq!(checks[0].goal.selection.figure, Figure::Utilization);
+    assert_eq!(checks[0].threshold.selection.figure, Figure::Utilization);
     assert_eq!(checks[0].status, Status::Fail);
 }

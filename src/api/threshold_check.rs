@@ -1,4 +1,4 @@
-//! Checks of goals as users of the library get them.
+//! Checks of thresholds as users of the library get them.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -6,16 +6,16 @@ use serde::Serialize;
 use edgelag_experiment::{Assessment, Check, FigureValue, Status};
 use edgelag_model::case::Unit;
 
-/// How one case does against one goal, as in `goals.csv`. Of several namespaces or locations, it
-/// has the worst.
+/// How one case does against one threshold, as in `thresholds.csv`. Of several namespaces or
+/// locations, it has the worst.
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
-pub struct GoalCheck {
+pub struct ThresholdCheck {
     /// Case of a sweep or variant; empty if there is only one.
     pub case: String,
-    /// The goal as written. `error_rate < 1%` has two checks: for reads and for writes.
-    pub goal: String,
-    /// Name of the metric in goals, such as `read.p99`.
+    /// The threshold as written. `error_rate < 1%` has two checks: for reads and for writes.
+    pub threshold: String,
+    /// Name of the metric in thresholds, such as `read.p99`.
     pub metric: String,
     /// Name of the metric for people, such as `read p99`.
     pub label: String,
@@ -34,15 +34,15 @@ pub struct GoalCheck {
     pub unit: &'static str,
     /// Whether the value is a share, from 0 to 1.
     pub is_share: bool,
-    /// Lower end of the 95 % confidence interval.
+    /// Lower end of the 95% confidence interval.
     pub ci_lo: Option<f64>,
-    /// Upper end of the 95 % confidence interval.
+    /// Upper end of the 95% confidence interval.
     pub ci_hi: Option<f64>,
     /// How the value must compare with the limit: `<`, `<=`, `>`, `>=` or `==`.
     pub operator: &'static str,
     /// Limit of the metric.
     pub limit: f64,
-    /// Whether the case meets the goal.
+    /// Whether the case meets the threshold.
     pub status: Status,
     /// Why the value does not decide: `too_few_samples`, `not_guaranteed`, `not_simulated`,
     /// `no_price`, `untested`, `no_answers`, `overloaded`, or `not_allowed` if the case exceeds a
@@ -52,23 +52,25 @@ pub struct GoalCheck {
     pub trials: u32,
 }
 
-impl GoalCheck {
-    /// The checks of all goals, case by case.
-    pub(crate) fn all(results: &edgelag_experiment::Results) -> impl Iterator<Item = GoalCheck> {
+impl ThresholdCheck {
+    /// The checks of all thresholds, case by case.
+    pub(crate) fn all(
+        results: &edgelag_experiment::Results,
+    ) -> impl Iterator<Item = ThresholdCheck> {
         results
             .checks()
-            .map(|(assessment, check)| GoalCheck::new(assessment, check))
+            .map(|(assessment, check)| ThresholdCheck::new(assessment, check))
     }
 
-    fn new(assessment: &Assessment, check: &Check) -> GoalCheck {
-        let goal = &check.goal;
-        let figure = goal.selection.figure;
+    fn new(assessment: &Assessment, check: &Check) -> ThresholdCheck {
+        let threshold = &check.threshold;
+        let figure = threshold.selection.figure;
         let value = check.value.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
-        GoalCheck {
+        ThresholdCheck {
             case: assessment.case.clone(),
-            goal: goal.text.clone(),
+            threshold: threshold.text.clone(),
             metric: figure.name(),
             label: figure.label(),
             namespace: value.and_then(FigureValue::namespace_in_files),
@@ -80,8 +82,8 @@ impl GoalCheck {
             is_share: figure.unit() == Unit::Share,
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
-            operator: goal.operator.symbol(),
-            limit: goal.limit,
+            operator: threshold.operator.symbol(),
+            limit: threshold.limit,
             status: assessment.status_of(check),
             reason: assessment.reason_of(check),
             trials: assessment.trials,

@@ -1,4 +1,4 @@
-//! Parses the second half of a goal: the operator, and the limit in the unit of the figure.
+//! Parses the second half of a threshold: the operator, and the limit in the unit of the figure.
 
 use std::ops::Range;
 
@@ -6,21 +6,22 @@ use edgelag_base::math::normalize_zero;
 use edgelag_base::{Bytes, Duration, Problem, Rate};
 use edgelag_model::case::{Operator, Unit};
 
-use crate::resolve::goals::subject::GoalSubject;
-use crate::resolve::goals::syntax::{GoalError, Lexeme, Scanner};
+use crate::resolve::thresholds::subject::ThresholdSubject;
+use crate::resolve::thresholds::syntax::{Lexeme, Scanner, ThresholdError};
 use crate::text::parse_quantity;
 
-/// Parses the rest of a goal about `subject`, such as `< 50ms`, into the operator and the limit.
+/// Parses the rest of a threshold about `subject`, such as `< 50ms`, into the operator and the
+/// limit.
 pub(super) fn parse_comparison(
     scanner: &mut Scanner,
-    subject: &GoalSubject,
-) -> Result<(Operator, f64), GoalError> {
+    subject: &ThresholdSubject,
+) -> Result<(Operator, f64), ThresholdError> {
     let symbol = scanner.take_operator();
     let operator = parse_operator(&symbol, scanner)?;
 
     let value = scanner.take_remainder();
     if value.text.is_empty() {
-        return Err(GoalError::new(
+        return Err(ThresholdError::new(
             value.range,
             "expected a value after the comparison",
         ));
@@ -29,7 +30,7 @@ pub(super) fn parse_comparison(
 
     if operator == Operator::Less && is_maximum(limit, subject) && !value.text.contains('%') {
         let message = "a share without `%` is a fraction, so this limit is 100%";
-        return Err(GoalError::new(value.range, message).help("write 1% or 100%"));
+        return Err(ThresholdError::new(value.range, message).help("write 1% or 100%"));
     }
     if matches!(operator, Operator::Equal) {
         check_equality(limit, subject, symbol.range)?;
@@ -39,8 +40,8 @@ pub(super) fn parse_comparison(
     Ok((operator, limit))
 }
 
-fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, GoalError> {
-    let help = "a goal compares with <, <=, >, >= or ==";
+fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, ThresholdError> {
+    let help = "a threshold compares with <, <=, >, >= or ==";
     match symbol.text {
         "<" => Ok(Operator::Less),
         "<=" => Ok(Operator::LessOrEqual),
@@ -50,25 +51,29 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, GoalEr
         "" => Err(scanner.expected_error("a comparison").help(help)),
         unknown => {
             let message = format!("expected a comparison, found `{unknown}`");
-            Err(GoalError::new(symbol.range.clone(), message).help(help))
+            Err(ThresholdError::new(symbol.range.clone(), message).help(help))
         }
     }
 }
 
-/// Whether the figure is a share and the limit is 100 %, so that no result can exceed the limit.
-fn is_maximum(limit: f64, subject: &GoalSubject) -> bool {
+/// Whether the figure is a share and the limit is 100%, so that no result can exceed the limit.
+fn is_maximum(limit: f64, subject: &ThresholdSubject) -> bool {
     limit == 1.0 && subject.unit() == Unit::Share
 }
 
-/// Rejects `==` with any limit other than 0 or 100 %. Results are random estimates, so no number of
+/// Rejects `==` with any limit other than 0 or 100%. Results are random estimates, so no number of
 /// trials can show that they equal another value exactly.
-fn check_equality(limit: f64, subject: &GoalSubject, range: Range<usize>) -> Result<(), GoalError> {
+fn check_equality(
+    limit: f64,
+    subject: &ThresholdSubject,
+    range: Range<usize>,
+) -> Result<(), ThresholdError> {
     if limit == 0.0 || is_maximum(limit, subject) {
         return Ok(());
     }
 
     let message = format!("`{}` cannot be tested for exactly this value", subject.name);
-    Err(GoalError::new(range, message)
+    Err(ThresholdError::new(range, message)
         .help("`==` works only with 0 (none was observed) and, for shares, with 100% (all were)")
         .help("otherwise use <, <=, > or >="))
 }
@@ -77,9 +82,9 @@ fn check_equality(limit: f64, subject: &GoalSubject, range: Range<usize>) -> Res
 fn check_inequality(
     operator: Operator,
     limit: f64,
-    subject: &GoalSubject,
+    subject: &ThresholdSubject,
     range: Range<usize>,
-) -> Result<(), GoalError> {
+) -> Result<(), ThresholdError> {
     let (side, outcome) = match operator {
         Operator::Less if limit == 0.0 => ("below", "missed"),
         Operator::GreaterOrEqual if limit == 0.0 => ("below", "met"),
@@ -89,21 +94,26 @@ fn check_inequality(
     };
 
     let name = &subject.name;
-    let message = format!("`{name}` is never {side} this value, so the goal is always {outcome}");
+    let message =
+        format!("`{name}` is never {side} this value, so the threshold is always {outcome}");
     let help = if subject.unit() == Unit::Share {
         "use `== 0` to require that none was observed, and `== 100%` for all"
     } else {
         "use a value above 0"
     };
-    Err(GoalError::new(range, message).help(help))
+    Err(ThresholdError::new(range, message).help(help))
 }
 
 /// Parses a value in this unit. An error points at `range`.
-pub(super) fn parse_limit(text: &str, range: Range<usize>, unit: Unit) -> Result<f64, GoalError> {
+pub(super) fn parse_limit(
+    text: &str,
+    range: Range<usize>,
+    unit: Unit,
+) -> Result<f64, ThresholdError> {
     parse_value(text, unit).map_err(|problem| {
-        let error = GoalError::new(range, problem.message);
+        let error = ThresholdError::new(range, problem.message);
         match problem.help {
-            // The help puts its examples in quotes, as TOML requires. A value in a goal has no
+            // The help puts its examples in quotes, as TOML requires. A value in a threshold has no
             // quotes.
             Some(help) => error.help(help.replace('"', "")),
             None => error,

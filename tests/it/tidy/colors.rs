@@ -1,4 +1,4 @@
-//! A colour has one meaning in the charts, on the pages and in the game.
+//! A color has one meaning in the charts, on the pages and in the game.
 
 use super::{assert_none, files};
 
@@ -12,7 +12,7 @@ fn between<'a>(text: &'a str, start: &str, end: char) -> &'a str {
     rest.split(end).next().unwrap()
 }
 
-/// The light and the dark colour of a constant of the charts, as CSS writes them.
+/// The light and the dark color of a constant of the charts, as CSS writes them.
 fn of_charts(name: &str) -> String {
     let light = between(CHARTS, &format!("const {name}: RGBColor = RGBColor("), ')');
     let light = light.replace("0x", "").replace(", ", "");
@@ -21,7 +21,7 @@ fn of_charts(name: &str) -> String {
 }
 
 #[test]
-fn pages_and_game_have_the_colours_of_the_charts() {
+fn pages_and_game_have_the_colors_of_the_charts() {
     let meanings = [
         (THEME, "--old", "OLD"),
         (THEME, "--new", "NEW"),
@@ -33,8 +33,8 @@ fn pages_and_game_have_the_colours_of_the_charts() {
     ];
 
     for (style, variable, constant) in meanings {
-        let colour = between(style, &format!("{variable}: "), ';');
-        assert_eq!(colour, of_charts(constant), "{variable}");
+        let color = between(style, &format!("{variable}: "), ';');
+        assert_eq!(color, of_charts(constant), "{variable}");
     }
 }
 

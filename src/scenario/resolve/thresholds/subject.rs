@@ -8,20 +8,20 @@ use edgelag_model::case::{
 };
 use edgelag_model::workload::OpKind;
 
-use crate::resolve::goals::labels::{GoalContext, GoalLabels};
-use crate::resolve::goals::names::{label_error, operation_named, unknown_metric_error};
-use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme, Scanner};
+use crate::resolve::thresholds::labels::{ThresholdContext, ThresholdLabels};
+use crate::resolve::thresholds::names::{label_error, operation_named, unknown_metric_error};
+use crate::resolve::thresholds::syntax::{LabelMatcher, Lexeme, Scanner, ThresholdError};
 use crate::text::suggestion;
 
-/// What a goal limits.
-pub(super) struct GoalSubject {
+/// What a threshold limits.
+pub(super) struct ThresholdSubject {
     /// The name of the metric as written.
     pub(super) name: String,
     /// At least one. All have the same unit.
     pub(super) selections: Vec<Selection>,
 }
 
-impl GoalSubject {
+impl ThresholdSubject {
     pub(super) fn unit(&self) -> Unit {
         self.selections[0].figure.unit()
     }
@@ -34,22 +34,22 @@ struct SubjectText<'t> {
     /// The operations that stand before the metric.
     prefix: Option<OpLabel>,
     metric: &'static Metric,
-    labels: GoalLabels<'t>,
+    labels: ThresholdLabels<'t>,
     stat: Option<Lexeme<'t>>,
 }
 
 /// Parses a text that has a subject and no comparison.
 pub(super) fn parse_whole_subject(
     text: &str,
-    context: &GoalContext,
-) -> Result<GoalSubject, GoalError> {
+    context: &ThresholdContext,
+) -> Result<ThresholdSubject, ThresholdError> {
     let mut scanner = Scanner::new(text);
     let subject = parse_subject(&mut scanner, context)
         .map_err(|error| label_error(text, context).unwrap_or(error))?;
 
     let rest = scanner.take_remainder();
     if !rest.text.is_empty() {
-        let error = GoalError::new(rest.range, "unexpected text after the metric");
+        let error = ThresholdError::new(rest.range, "unexpected text after the metric");
         return Err(label_error(text, context).unwrap_or(error));
     }
     Ok(subject)
@@ -58,8 +58,8 @@ pub(super) fn parse_whole_subject(
 /// Parses the name, the labels and the statistic. The labels may come before or after the latter.
 pub(super) fn parse_subject(
     scanner: &mut Scanner,
-    context: &GoalContext,
-) -> Result<GoalSubject, GoalError> {
+    context: &ThresholdContext,
+) -> Result<ThresholdSubject, ThresholdError> {
     let first = scanner.take_name()?;
     let prefix = operation_named(first.text);
     let second = prefix.and_then(|_| scanner.take_metric_after_dot());
@@ -77,7 +77,7 @@ pub(super) fn parse_subject(
         name,
         prefix,
         metric,
-        labels: GoalLabels::new(matchers)?,
+        labels: ThresholdLabels::new(matchers)?,
         stat,
     };
 
@@ -89,14 +89,14 @@ pub(super) fn parse_subject(
     for figure in figures {
         selections.push(text.labels.select(figure, name, context)?);
     }
-    Ok(GoalSubject {
+    Ok(ThresholdSubject {
         name: name.to_owned(),
         selections,
     })
 }
 
 impl SubjectText<'_> {
-    fn figures(&self, context: &GoalContext) -> Result<Vec<Figure>, GoalError> {
+    fn figures(&self, context: &ThresholdContext) -> Result<Vec<Figure>, ThresholdError> {
         let metric = self.metric.id;
         let stat = self.find_stat()?;
 
@@ -113,13 +113,13 @@ impl SubjectText<'_> {
     }
 
     /// The operations that the prefix or the label `op` selects, if there is either.
-    fn find_op(&self, context: &GoalContext) -> Result<Option<OpLabel>, GoalError> {
+    fn find_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
         let metric = self.metric;
         match (self.prefix, &self.labels.op) {
             (None, None) => Ok(None),
             (Some(_), Some(label)) => {
                 let message = "the operation is given twice";
-                Err(GoalError::new(label.value_range.clone(), message).help("remove `op`"))
+                Err(ThresholdError::new(label.value_range.clone(), message).help("remove `op`"))
             }
             (Some(prefix), None) if metric.ops.iter().any(|&op| prefix.includes(op)) => {
                 Ok(Some(prefix))
@@ -127,7 +127,7 @@ impl SubjectText<'_> {
             (Some(_), None) => {
                 let message = format!("`{}` is not reported for this operation", metric.name);
                 let help = format!("write only `{}`", metric.name);
-                Err(GoalError::new(0..self.name.range.end, message).help(help))
+                Err(ThresholdError::new(0..self.name.range.end, message).help(help))
             }
             (None, Some(label)) => {
                 let op = op_in_label(label, metric)?;
@@ -142,7 +142,7 @@ impl SubjectText<'_> {
     }
 
     /// The statistic that the text names, or else the default one of the metric.
-    fn find_stat(&self) -> Result<Stat, GoalError> {
+    fn find_stat(&self) -> Result<Stat, ThresholdError> {
         let metric = self.metric;
         let available = metric.stats_at(self.labels.location());
         // Without statistics for single locations, the label `location` gets an error of its own.
@@ -158,7 +158,7 @@ impl SubjectText<'_> {
                     let name = self.name.text;
                     let message = format!("`{name}` needs a statistic");
                     let help = format!("write e.g. `{name}.p99`");
-                    Err(GoalError::new(self.name.range.clone(), message).help(help))
+                    Err(ThresholdError::new(self.name.range.clone(), message).help(help))
                 }
                 // The mean over the whole run would hide a peak.
                 MetricName::Utilization => Ok(Stat::Max),
@@ -181,11 +181,11 @@ impl SubjectText<'_> {
             self.name.text, word.text
         );
         let help = format!("available statistics{scope}: {}", known.join(", "));
-        Err(GoalError::new(word.range.clone(), message).help(help))
+        Err(ThresholdError::new(word.range.clone(), message).help(help))
     }
 }
 
-fn op_in_label(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, GoalError> {
+fn op_in_label(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, ThresholdError> {
     let name = &label.value;
     if let Some(&op) = metric.ops.iter().find(|op| op.name() == name) {
         return Ok(op);
@@ -197,20 +197,20 @@ fn op_in_label(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, GoalErr
         metric.name
     );
     let help = suggestion(name, &known, "operations");
-    Err(GoalError::new(label.value_range.clone(), message).help(help))
+    Err(ThresholdError::new(label.value_range.clone(), message).help(help))
 }
 
 /// Whether the rows of this operation cover all writes of the case. Otherwise the other kinds of
-/// writes would dilute a goal about this one.
-fn is_only_kind_of_write(op: OpLabel, context: &GoalContext) -> bool {
+/// writes would dilute a threshold about this one.
+fn is_only_kind_of_write(op: OpLabel, context: &ThresholdContext) -> bool {
     let mut performed = WRITE_KINDS.to_vec();
     performed.retain(|&kind| performs(context, kind));
     matches!(performed[..], [kind] if OpLabel::Op(kind) == op)
 }
 
 /// Removes the figures about operations that the case does not have, unless none would remain:
-/// `error_rate` is no goal for writes if nobody writes.
-fn keep_performed(figures: &mut Vec<Figure>, context: &GoalContext) {
+/// `error_rate` is no threshold for writes if nobody writes.
+fn keep_performed(figures: &mut Vec<Figure>, context: &ThresholdContext) {
     let is_performed = |figure: &Figure| {
         figure.measures().iter().any(|measure| match measure.op {
             OpLabel::Op(kind) => performs(context, kind),
@@ -225,7 +225,7 @@ fn keep_performed(figures: &mut Vec<Figure>, context: &GoalContext) {
     }
 }
 
-fn performs(context: &GoalContext, kind: OpKind) -> bool {
+fn performs(context: &ThresholdContext, kind: OpKind) -> bool {
     let Some(case) = context.case else {
         return true;
     };

@@ -1,11 +1,11 @@
-//! Resolves the labels in the braces of a goal: `{namespace="kv", location="Frankfurt"}`.
+//! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
     Case, Cities, EACH_LOCATION, Figure, MetricName, Period, Selection, Stage, UnknownPhase,
 };
 use edgelag_model::topology::find_location;
 
-use crate::resolve::goals::syntax::{GoalError, LabelMatcher, Lexeme};
+use crate::resolve::thresholds::syntax::{LabelMatcher, Lexeme, ThresholdError};
 use crate::text::nearest;
 
 /// Maximum number of names that a line of help lists.
@@ -16,17 +16,17 @@ const KEYS: [&str; 5] = ["namespace", "client", "location", "op", "during"];
 /// Stands for all namespaces, or for the whole run, as in `summary.csv`.
 const STAR: &str = "*";
 
-/// What a goal may name.
-pub(crate) struct GoalContext<'c> {
+/// What a threshold may name.
+pub(crate) struct ThresholdContext<'c> {
     pub(super) namespaces: Vec<&'c str>,
     /// `None` if an earlier error kept the case from being resolved. Every name of a client, a
     /// location or an incident is then accepted.
     pub(super) case: Option<&'c Case>,
 }
 
-impl<'c> GoalContext<'c> {
-    pub(crate) fn new(case: &'c Case) -> GoalContext<'c> {
-        GoalContext {
+impl<'c> ThresholdContext<'c> {
+    pub(crate) fn new(case: &'c Case) -> ThresholdContext<'c> {
+        ThresholdContext {
             namespaces: case
                 .namespaces
                 .iter()
@@ -36,17 +36,17 @@ impl<'c> GoalContext<'c> {
         }
     }
 
-    pub(crate) fn without_case(namespaces: Vec<&'c str>) -> GoalContext<'c> {
-        GoalContext {
+    pub(crate) fn without_case(namespaces: Vec<&'c str>) -> ThresholdContext<'c> {
+        ThresholdContext {
             namespaces,
             case: None,
         }
     }
 }
 
-/// The labels of a goal, by their keys.
+/// The labels of a threshold, by their keys.
 #[derive(Default)]
-pub(super) struct GoalLabels<'t> {
+pub(super) struct ThresholdLabels<'t> {
     namespace: Option<LabelMatcher<'t>>,
     client: Option<LabelMatcher<'t>>,
     location: Option<LabelMatcher<'t>>,
@@ -55,9 +55,11 @@ pub(super) struct GoalLabels<'t> {
     pub(super) op: Option<LabelMatcher<'t>>,
 }
 
-impl<'t> GoalLabels<'t> {
-    pub(super) fn new(matchers: Vec<LabelMatcher<'t>>) -> Result<GoalLabels<'t>, GoalError> {
-        let mut labels = GoalLabels::default();
+impl<'t> ThresholdLabels<'t> {
+    pub(super) fn new(
+        matchers: Vec<LabelMatcher<'t>>,
+    ) -> Result<ThresholdLabels<'t>, ThresholdError> {
+        let mut labels = ThresholdLabels::default();
         for matcher in matchers {
             let slot = match matcher.key.text {
                 "namespace" => &mut labels.namespace,
@@ -69,7 +71,7 @@ impl<'t> GoalLabels<'t> {
             };
             if slot.is_some() {
                 let message = format!("`{}` is given twice", matcher.key.text);
-                return Err(GoalError::new(matcher.key.range, message));
+                return Err(ThresholdError::new(matcher.key.range, message));
             }
             *slot = Some(matcher);
         }
@@ -81,13 +83,13 @@ impl<'t> GoalLabels<'t> {
         Some(&self.location.as_ref()?.value)
     }
 
-    /// Narrows a figure to what the labels select. `name` is how the goal calls the figure.
+    /// Narrows a figure to what the labels select. `name` is how the threshold calls the figure.
     pub(super) fn select(
         &self,
         figure: Figure,
         name: &str,
-        context: &GoalContext,
-    ) -> Result<Selection, GoalError> {
+        context: &ThresholdContext,
+    ) -> Result<Selection, ThresholdError> {
         let mut selection = Selection::new(figure);
 
         if let Some(label) = &self.namespace
@@ -136,7 +138,10 @@ impl<'t> GoalLabels<'t> {
 }
 
 /// Checks that the label names a client with steps.
-fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), GoalError> {
+fn check_has_steps(
+    client: &LabelMatcher,
+    context: &ThresholdContext,
+) -> Result<(), ThresholdError> {
     let Some(case) = context.case else {
         return Ok(());
     };
@@ -147,7 +152,7 @@ fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), G
         return Ok(());
     }
     if names.is_empty() {
-        let error = GoalError::new(client.value_range.clone(), "no client has `steps`");
+        let error = ThresholdError::new(client.value_range.clone(), "no client has `steps`");
         return Err(error.help("only clients with `steps` have flows"));
     }
     Err(unknown_name_error(
@@ -158,7 +163,11 @@ fn check_has_steps(client: &LabelMatcher, context: &GoalContext) -> Result<(), G
 }
 
 /// Checks that the summary has the figure for the time of an incident.
-fn check_has_phases(during: &LabelMatcher, figure: Figure, name: &str) -> Result<(), GoalError> {
+fn check_has_phases(
+    during: &LabelMatcher,
+    figure: Figure,
+    name: &str,
+) -> Result<(), ThresholdError> {
     if figure.has_phases() {
         return Ok(());
     }
@@ -177,8 +186,8 @@ fn check_has_phases(during: &LabelMatcher, figure: Figure, name: &str) -> Result
 fn check_city_has_period(
     location: &LabelMatcher,
     selection: &Selection,
-    context: &GoalContext,
-) -> Result<(), GoalError> {
+    context: &ThresholdContext,
+) -> Result<(), ThresholdError> {
     let is_during_incident = match selection.period {
         Period::WholeRun => false,
         Period::Usual => {
@@ -196,29 +205,30 @@ fn check_city_has_period(
     let message =
         "single locations have this metric only for the whole run, not during a fault or peak";
     let help = "remove `location`, or write during=\"*\" for the whole run";
-    Err(GoalError::new(location.value_range.clone(), message).help(help))
+    Err(ThresholdError::new(location.value_range.clone(), message).help(help))
 }
 
-fn unknown_label_error(key: &Lexeme) -> GoalError {
+fn unknown_label_error(key: &Lexeme) -> ThresholdError {
     let help = match nearest(key.text, &KEYS) {
         Some(similar) => format!("did you mean `{similar}`?"),
         None => "labels are namespace, client, location, op and during".to_owned(),
     };
-    GoalError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
+    ThresholdError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
 }
 
 /// The error for a label that the figure `name` does not have, as it always covers `extent`.
-fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> GoalError {
+fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> ThresholdError {
     let message = format!("`{name}` is reported only for {extent}");
-    GoalError::new(label.value_range.clone(), message).help(format!("remove `{}`", label.key.text))
+    ThresholdError::new(label.value_range.clone(), message)
+        .help(format!("remove `{}`", label.key.text))
 }
 
-fn find_cities(label: &LabelMatcher, context: &GoalContext) -> Result<Cities, GoalError> {
+fn find_cities(label: &LabelMatcher, context: &ThresholdContext) -> Result<Cities, ThresholdError> {
     let name = label.value.as_str();
     if name == STAR {
         let message = "`*` could mean all locations together, or each of them";
         let help = "remove `location` for all together, or write location=\"each\"";
-        return Err(GoalError::new(label.value_range.clone(), message).help(help));
+        return Err(ThresholdError::new(label.value_range.clone(), message).help(help));
     }
     if name == EACH_LOCATION {
         return Ok(Cities::Each);
@@ -235,7 +245,7 @@ fn find_cities(label: &LabelMatcher, context: &GoalContext) -> Result<Cities, Go
     Err(unknown_name_error(label, "location", &codes))
 }
 
-fn find_period(label: &LabelMatcher, context: &GoalContext) -> Result<Period, GoalError> {
+fn find_period(label: &LabelMatcher, context: &ThresholdContext) -> Result<Period, ThresholdError> {
     if label.value == STAR {
         return Ok(Period::WholeRun);
     }
@@ -251,12 +261,15 @@ fn find_period(label: &LabelMatcher, context: &GoalContext) -> Result<Period, Go
             let error = unknown_name_error(label, "fault or peak", &names);
             Err(error.help("during=\"*\" means the whole run"))
         }
-        Some(Err(error)) => Err(GoalError::new(label.value_range.clone(), error.to_string())),
+        Some(Err(error)) => Err(ThresholdError::new(
+            label.value_range.clone(),
+            error.to_string(),
+        )),
     }
 }
 
 /// The error for a label whose value is none of the `known` names of this `kind` of thing.
-fn unknown_name_error(label: &LabelMatcher, kind: &str, known: &[&str]) -> GoalError {
+fn unknown_name_error(label: &LabelMatcher, kind: &str, known: &[&str]) -> ThresholdError {
     let help = if let Some(similar) = nearest(&label.value, known) {
         format!("did you mean `{similar}`?")
     } else if known.len() > MAX_LISTED_NAMES {
@@ -271,5 +284,5 @@ fn unknown_name_error(label: &LabelMatcher, kind: &str, known: &[&str]) -> GoalE
     };
 
     let message = format!("the scenario has no {kind} `{}`", label.value);
-    GoalError::new(label.value_range.clone(), message).help(help)
+    ThresholdError::new(label.value_range.clone(), message).help(help)
 }

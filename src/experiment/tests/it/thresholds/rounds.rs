@@ -5,12 +5,12 @@ use indoc::formatdoc;
 use edgelag_experiment::{Assessment, CaseTrials, Missing, Plan, Standing, Status, next_round};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::InterimAnalyses;
-use edgelag_test_support::fixtures::goals::{TTL, requiring};
+use edgelag_test_support::fixtures::thresholds::{TTL, requiring};
 use edgelag_test_support::lab;
 
 /// Runs rounds until no case needs more, and assesses each case with the trials that it got.
-fn search(goals: &[&str], text: &str) -> Vec<Assessment> {
-    let scenario = lab::load(&requiring(goals, text));
+fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
+    let scenario = lab::load(&requiring(thresholds, text));
     let cases = &scenario.cases;
     let execution = Execution::Direct;
     let plan = Plan { cases, execution };
@@ -47,7 +47,7 @@ fn ttls() -> String {
     TTL.replace("trials = 16", "effort = 0.05")
 }
 
-/// The shares of stale reads are 3.2, 7.5, 15.6, 29.3 and 48.6 %, with 2/9 fetches a second in the
+/// The shares of stale reads are 3.2, 7.5, 15.6, 29.3 and 48.6%, with 2/9 fetches a second in the
 /// third case.
 #[test]
 fn an_easy_question_ends_after_the_first_round() {

@@ -1,16 +1,17 @@
-//! Checks of goals in scenarios with known results. What is unknown or forbidden never meets one.
+//! Checks of thresholds in scenarios with known results. What is unknown or forbidden never meets
+//! one.
 
 use indoc::indoc;
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
 use edgelag_model::case::Figure;
 use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
-use edgelag_test_support::fixtures::goals::{EXACT, requiring, with_cache};
+use edgelag_test_support::fixtures::thresholds::{EXACT, requiring, with_cache};
 use edgelag_test_support::scenario_text::SMALL;
 
 /// By hand: each operation takes 80 ms, and there are 40 in a second.
 #[test]
-fn exact_values_meet_or_miss_their_goals() {
+fn exact_values_meet_or_miss_their_thresholds() {
     let expected = [
         ("read.p99 < 81ms", Status::Pass),
         ("read.p99 <= 79ms", Status::Fail),
@@ -22,32 +23,32 @@ fn exact_values_meet_or_miss_their_goals() {
         ("read.error_rate.timed_out == 0", Status::Pass),
         ("retries < 0.1", Status::Pass),
     ];
-    let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
+    let assessment = assess(&expected.map(|(threshold, _)| threshold), EXACT);
 
     assert_eq!(assessment.checks.len(), expected.len());
-    for (check, (goal, status)) in assessment.checks.iter().zip(expected) {
-        assert_eq!(check.status, status, "{goal}");
+    for (check, (threshold, status)) in assessment.checks.iter().zip(expected) {
+        assert_eq!(check.status, status, "{threshold}");
     }
     assert!((assessment.checks[0].used - 80.0 / 81.0).abs() < 0.002);
     assert_eq!(
-        assessment.tightest().unwrap().goal.text,
+        assessment.tightest().unwrap().threshold.text,
         "throughput > 45/s"
     );
 }
 
-/// A single trial has no interval, only the bound for events that never occurred. It still refutes a
-/// maximum, and what the configuration guarantees needs no trials.
+/// A single trial has no interval, only the bound for events that never occurred. It still refutes
+/// a maximum, and what the configuration guarantees needs no trials.
 #[test]
 fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
-    for (goal, status) in [
+    for (threshold, status) in [
         ("read.p99 < 81ms", Status::Inconclusive),
         ("read.p99 < 79ms", Status::Inconclusive),
         ("read.max < 79ms", Status::Fail),
         ("stale_rate == 0", Status::Pass),
         ("stale_rate < 0.001%", Status::Pass),
     ] {
-        assert_eq!(check(goal, &text).status, status, "{goal}");
+        assert_eq!(check(threshold, &text).status, status, "{threshold}");
     }
 }
 
@@ -66,7 +67,7 @@ fn a_maximum_passes_only_by_its_bound() {
     let cached = with_cache(EXACT, "2s");
     let longest = value_of(&check("staleness.max < 9s", &cached)).value();
 
-    for (goal, status) in [
+    for (threshold, status) in [
         ("staleness.max < 3s".to_owned(), Status::Pass),
         (
             format!("staleness.max < {}s", longest + 1e-6),
@@ -75,7 +76,7 @@ fn a_maximum_passes_only_by_its_bound() {
         ("staleness.max < 1s".to_owned(), Status::Fail),
         ("read.max < 1h".to_owned(), Status::Inconclusive),
     ] {
-        assert_eq!(check(&goal, &cached).status, status, "{goal}");
+        assert_eq!(check(&threshold, &cached).status, status, "{threshold}");
     }
 }
 
@@ -121,7 +122,7 @@ fn what_cannot_fail_needs_no_samples() {
 
 /// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
 /// would last 10 s and come once a day. With the timeout of 5 s it fits twice into the trial, so
-/// availability is above 1 − (1 − 0.05^(1/2)) = 22 %. Nothing was written either, so no read could
+/// availability is above 1 − (1 − 0.05^(1/2)) = 22%. Nothing was written either, so no read could
 /// be stale.
 #[test]
 fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
@@ -146,7 +147,7 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         .replace("mix = { read = 0.9, write = 0.1 }", "")
         .replace("40/s", "400/s");
 
-    for (more, goal, status) in [
+    for (more, threshold, status) in [
         ("", "error_rate <= 0.1%", Status::Pass),
         (fault, "error_rate <= 0.1%", Status::Inconclusive),
         (fault, "error_rate < 80%", Status::Pass),
@@ -154,13 +155,13 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
         (fault, "stale_rate < 1%", Status::Inconclusive),
         (&cached_writes, "stale_rate < 1%", Status::Inconclusive),
     ] {
-        let found = check(goal, &format!("{reads}{more}")).status;
-        assert_eq!(found, status, "{goal} with {more}");
+        let found = check(threshold, &format!("{reads}{more}")).status;
+        assert_eq!(found, status, "{threshold} with {more}");
     }
 }
 
 #[test]
-fn a_goal_without_a_value_is_undecided_and_says_why() {
+fn a_threshold_without_a_value_is_undecided_and_says_why() {
     let expected = [
         ("cost < 5 USD", Missing::NoPrice),
         ("utilization < 50%", Missing::NotSimulated),
@@ -171,10 +172,10 @@ fn a_goal_without_a_value_is_undecided_and_says_why() {
         ),
         ("lost_writes == 0", Missing::Untested(Lack::Provocation)),
     ];
-    let assessment = assess(&expected.map(|(goal, _)| goal), EXACT);
+    let assessment = assess(&expected.map(|(threshold, _)| threshold), EXACT);
 
-    for (check, (goal, missing)) in assessment.checks.iter().zip(expected) {
-        assert_eq!(check.doubt, Some(Doubt::NoValue(missing)), "{goal}");
+    for (check, (threshold, missing)) in assessment.checks.iter().zip(expected) {
+        assert_eq!(check.doubt, Some(Doubt::NoValue(missing)), "{threshold}");
     }
     assert_eq!(assessment.status(), Status::Inconclusive);
 }
@@ -185,7 +186,7 @@ keys.count = 5
 replicas = ["SIN"]
 replication.single = {}
 price.list = "workers-kv-paid"
-[client.neighbours]
+[client.neighbors]
 at = "SIN"
 namespace = "near"
 arrivals.poisson = "60/s"
@@ -194,7 +195,7 @@ arrivals.poisson = "60/s"
 /// By hand: the namespaces take 80 and 0 ms, and have 40 and 60 operations a second.
 #[test]
 fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
-    let goals = [
+    let thresholds = [
         "read.p50 < 50ms",
         "read{namespace=near}.p50 < 50ms",
         "throughput > 90/s",
@@ -202,7 +203,7 @@ fn the_worst_namespace_counts_but_load_and_cost_are_sums() {
         "cost{namespace=near} < 1e9 USD",
         "write.error_rate < 1%",
     ];
-    let checks = assess(&goals, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
+    let checks = assess(&thresholds, &format!("{EXACT}{SECOND_NAMESPACE}")).checks;
 
     assert_eq!(checks[0].status, Status::Fail);
     assert_eq!(value_of(&checks[0]).namespace.as_deref(), Some("kv"));
@@ -274,7 +275,7 @@ arrivals.poisson = "30/s"
 
 /// SIN cannot reach the replica within the timeout, so it has no latency.
 #[test]
-fn a_city_without_answers_does_not_meet_a_goal() {
+fn a_city_without_answers_does_not_meet_a_threshold() {
     let text = EXACT
         .replace("keys.count = 5", "keys.count = 5\ntimeout = '50ms'")
         .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");
@@ -283,7 +284,7 @@ fn a_city_without_answers_does_not_meet_a_goal() {
     assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoAnswers)));
 }
 
-/// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105 %.
+/// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105%.
 #[test]
 #[ignore = "slow"]
 fn only_a_queue_that_grows_without_bound_fails_by_itself() {
@@ -305,8 +306,8 @@ arrivals.poisson = "100/s"
     let busy = assess(&["read.p50 < 1h"], &text.replace("100/s", "190/s"));
     assert_eq!(busy.status(), Status::Pass);
 
-    for goals in [&["read.p50 < 1h"][..], &[]] {
-        let overloaded = assess(goals, &text.replace("100/s", "210/s"));
+    for thresholds in [&["read.p50 < 1h"][..], &[]] {
+        let overloaded = assess(thresholds, &text.replace("100/s", "210/s"));
         assert!(overloaded.overloaded.is_some());
         assert_eq!(overloaded.status(), Status::Fail);
     }
@@ -340,7 +341,8 @@ values = ["4s", "30s"]
 }
 
 /// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
-/// (their presets). The slowest system once had "no data" in a run this short, and missed no goal.
+/// (their presets). The slowest system once had "no data" in a run this short, and missed no
+/// threshold.
 #[test]
 #[ignore = "slow"]
 fn the_slowest_system_misses_even_in_a_short_run() {
@@ -366,12 +368,12 @@ mix = { read = 0.9, write = 0.1 }
 #[test]
 fn old_values_that_outlast_the_run_are_judged_by_their_bound() {
     let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
-    for (goal, status) in [
+    for (threshold, status) in [
         ("staleness.max < 2h", Status::Pass),
         ("staleness.max < 30min", Status::Inconclusive),
         ("staleness.max < 5s", Status::Fail),
     ] {
-        assert_eq!(check(goal, &text).status, status, "{goal}");
+        assert_eq!(check(threshold, &text).status, status, "{threshold}");
     }
 }
 
@@ -393,10 +395,10 @@ mix = { write = 0.5, read = 0.5 }
 start = "30s"
 "#;
 
-/// Real systems lose writes if a primary is cut off and replaced: 56 % in Jepsen's test of Redis
+/// Real systems lose writes if a primary is cut off and replaced: 56% in Jepsen's test of Redis
 /// Sentinel, and those of 43 s in GitHub's incident of October 2018.
 #[test]
-fn a_goal_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
+fn a_threshold_of_no_lost_writes_is_missed_if_a_primary_is_cut_off() {
     for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {
         let text = format!("{PRIMARY}what.partition.at = ['{location}']\nfor = '43s'");
         assert_eq!(check("lost_writes == 0", &text).status, status);
@@ -435,8 +437,8 @@ fn the_causes_of_write_errors_add_up() {
             "keys.count = 5",
             "keys = 5\nupdates.compare-and-set.retries = 0",
         );
-    let goals = ["write.error_rate < 99%", "write.error_rate.conflict < 99%"];
-    let checks = assess(&goals, &text).checks;
+    let thresholds = ["write.error_rate < 99%", "write.error_rate.conflict < 99%"];
+    let checks = assess(&thresholds, &text).checks;
 
     assert!(value_of(&checks[0]).value() > 0.1);
     assert_eq!(value_of(&checks[0]).value(), value_of(&checks[1]).value());

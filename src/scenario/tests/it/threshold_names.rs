@@ -1,18 +1,26 @@
-//! What the names in goals stand for.
+//! What the names in thresholds stand for.
 
-use edgelag_model::case::{Cities, Figure, Goal, METRICS, Measure, MetricName, Operator, Stat};
+use edgelag_model::case::{
+    Cities, Figure, METRICS, Measure, MetricName, Operator, Stat, Threshold,
+};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
-use edgelag_test_support::fixtures::goals::{EXACT, requiring};
+use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
 use edgelag_test_support::lab;
 
-fn goals(goal: &str, text: &str) -> Vec<Goal> {
-    lab::load(&requiring(&[goal], text)).cases.remove(0).goals
+fn thresholds(threshold: &str, text: &str) -> Vec<Threshold> {
+    lab::load(&requiring(&[threshold], text))
+        .cases
+        .remove(0)
+        .thresholds
 }
 
-fn figures(goal: &str, text: &str) -> Vec<Figure> {
-    let goals = goals(goal, text);
-    goals.iter().map(|goal| goal.selection.figure).collect()
+fn figures(threshold: &str, text: &str) -> Vec<Figure> {
+    let thresholds = thresholds(threshold, text);
+    thresholds
+        .iter()
+        .map(|threshold| threshold.selection.figure)
+        .collect()
 }
 
 fn error(text: &str) -> String {
@@ -25,8 +33,8 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The property behind "names in the table are not names in goals": whatever a table shows can be
-/// required, by its name; and its label is that name, or leads to it.
+/// The property behind "names in the table are not names in thresholds": whatever a table shows can
+/// be required, by its name; and its label is that name, or leads to it.
 #[test]
 fn each_figure_is_found_by_its_name_and_by_its_label() {
     let percentiles = [
@@ -46,19 +54,19 @@ fn each_figure_is_found_by_its_name_and_by_its_label() {
     }
 }
 
-/// The name that a result file gives to the figure of a goal selects that figure again.
+/// The name that a result file gives to the figure of a threshold selects that figure again.
 #[test]
 #[ignore = "slow"]
 fn each_row_of_the_summary_can_be_required() {
     for metric in METRICS {
         for op in metric.ops {
             for stat in metric.stats_at(None) {
-                let goal = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, metric.name);
-                let [figure] = figures(&goal, EXACT).try_into().unwrap();
+                let threshold = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, metric.name);
+                let [figure] = figures(&threshold, EXACT).try_into().unwrap();
                 assert_eq!(
                     figures(&format!("{} == 0", figure.name()), EXACT),
                     [figure],
-                    "{goal}"
+                    "{threshold}"
                 );
             }
         }
@@ -69,20 +77,20 @@ fn each_row_of_the_summary_can_be_required() {
 /// scenario does not measure.
 #[test]
 fn other_words_for_how_long_lead_to_staleness() {
-    for goal in [
+    for threshold in [
         "visible_everywhere.p99 < 5s",
         "visible everywhere p99 < 5s",
         "max_staleness < 5s",
         "stale_for < 5s",
     ] {
-        let said = error(&requiring(&[goal], EXACT));
+        let said = error(&requiring(&[threshold], EXACT));
         assert!(said.contains("`staleness.max`"), "{said}");
     }
 }
 
 #[test]
 fn a_name_selects_its_operations_and_statistic() {
-    for (goal, expected) in [
+    for (threshold, expected) in [
         ("stale_rate < 1%", &[Figure::StaleRate][..]),
         ("hit_ratio > 1%", &[Figure::HitRatio]),
         ("utilization < 80%", &[Figure::Utilization]),
@@ -98,7 +106,7 @@ fn a_name_selects_its_operations_and_statistic() {
         ),
         ("error_rate{op=write} < 1%", &[Figure::WriteErrorRate]),
     ] {
-        assert_eq!(figures(goal, EXACT), expected, "{goal}");
+        assert_eq!(figures(threshold, EXACT), expected, "{threshold}");
     }
 
     let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
@@ -108,29 +116,29 @@ fn a_name_selects_its_operations_and_statistic() {
     );
 }
 
-/// Many writes that succeed must not hide the few updates that the goal is about.
+/// Many writes that succeed must not hide the few updates that the threshold is about.
 #[test]
-fn one_of_several_kinds_of_writes_keeps_its_own_goal() {
+fn one_of_several_kinds_of_writes_keeps_its_own_threshold() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
     let of_updates = Measure::rate(OpKind::Update, MetricName::ErrorRate);
 
-    let [goal] = goals("error_rate{op=update} < 1%", &mixed)
+    let [threshold] = thresholds("error_rate{op=update} < 1%", &mixed)
         .try_into()
         .unwrap();
-    assert_eq!(goal.selection.figure, Figure::Other(of_updates));
-    assert_eq!(goal.operator, Operator::Less);
-    assert_eq!(goal.limit, 0.01);
+    assert_eq!(threshold.selection.figure, Figure::Other(of_updates));
+    assert_eq!(threshold.operator, Operator::Less);
+    assert_eq!(threshold.limit, 0.01);
 }
 
 /// With only the name replaced, the threshold would ask for the opposite.
 #[test]
 fn a_complement_is_translated_with_its_limit() {
-    for (goal, expected) in [
+    for (threshold, expected) in [
         ("availability > 99.9%", "error_rate < 0.1%"),
         ("success rate > 99.9%", "error_rate < 0.1%"),
         ("miss_ratio < 5%", "hit_ratio > 95%"),
     ] {
-        let said = error(&requiring(&[goal], EXACT));
+        let said = error(&requiring(&[threshold], EXACT));
         assert!(said.contains(&format!("write `{expected}`")), "{said}");
     }
 }
@@ -168,39 +176,43 @@ fn suggestions_keep_the_meaning() {
 fn a_forgotten_percent_sign_is_an_error() {
     let said = error(&requiring(&["error_rate < 1"], EXACT));
     assert!(said.contains("write 1% or 100%"), "{said}");
-    assert_eq!(goals("read.error_rate < 100%", EXACT)[0].limit, 1.0);
+    assert_eq!(thresholds("read.error_rate < 100%", EXACT)[0].limit, 1.0);
 }
 
 #[test]
 fn labels_stand_before_or_after_the_statistic() {
-    for goal in [
+    for threshold in [
         "read{location=Singapore}.p99 < 1s",
         r#"read.p99{location="SIN"} < 1s"#,
     ] {
-        let selection = goals(goal, EXACT).remove(0).selection;
+        let selection = thresholds(threshold, EXACT).remove(0).selection;
         assert_eq!(selection.figure, Figure::READ_P99);
         assert_eq!(selection.cities, Cities::One("SIN".to_owned()));
     }
 }
 
 #[test]
-fn options_add_goals_and_replace_the_objective() {
+fn options_add_thresholds_and_replace_the_objective() {
     let text = requiring(
         &["stale_rate < 1%"],
         &format!("maximize = 'throughput'\n{EXACT}"),
     );
 
     let required = Setting::require(&["read.p99 < 1s".to_owned()]);
-    let goals = load_with(&text, required).unwrap().cases.remove(0).goals;
-    assert_eq!(goals.len(), 2);
-    assert_eq!(goals[1].text, "read.p99 < 1s");
+    let thresholds = load_with(&text, required)
+        .unwrap()
+        .cases
+        .remove(0)
+        .thresholds;
+    assert_eq!(thresholds.len(), 2);
+    assert_eq!(thresholds[1].text, "read.p99 < 1s");
 
     let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
     assert_eq!(objective.selection.figure, Figure::StaleRate);
 
-    // The marker is below the name, although the goal has quotes.
+    // The marker is below the name, although the threshold has quotes.
     let wrong = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
     let said = load_with(&text, wrong).unwrap_err();
     assert!(said.contains("--require:1:31"), "{said}");

@@ -1,47 +1,47 @@
-//! A goal is not met by a run that could not have missed it.
+//! A threshold is not met by a run that could not have missed it.
 
 use indoc::indoc;
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
 use edgelag_test_support::assessed::{assess, check, value_of};
-use edgelag_test_support::fixtures::goals::{EXACT, MIX, with_cache};
+use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, with_cache};
 
 #[track_caller]
-fn assert_lacks(lack: Lack, goals: &[&str], text: &str) {
-    for check in assess(goals, text).checks {
-        let goal = &check.goal.text;
+fn assert_lacks(lack: Lack, thresholds: &[&str], text: &str) {
+    for check in assess(thresholds, text).checks {
+        let threshold = &check.threshold.text;
         let untested = Missing::Untested(lack);
-        assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{goal}");
-        assert_eq!(check.value, Err(untested), "{goal}");
+        assert_eq!(check.doubt, Some(Doubt::NoValue(untested)), "{threshold}");
+        assert_eq!(check.value, Err(untested), "{threshold}");
     }
 }
 
 #[test]
 fn staleness_needs_writes() {
     let only_reads = with_cache(&EXACT.replace(MIX, ""), "5s");
-    let goals = [
+    let thresholds = [
         "stale_rate == 0",
         "stale_rate < 1%",
         "behind < 1",
         "ahead_rate == 0",
     ];
-    assert_lacks(Lack::Writes, &goals, &only_reads);
+    assert_lacks(Lack::Writes, &thresholds, &only_reads);
 
-    for goal in [
+    for threshold in [
         "staleness.max < 9s",
         "read_your_writes_violations == 0",
         "monotonic_reads_violations == 0",
     ] {
         assert_eq!(
-            check(goal, &only_reads).status,
+            check(threshold, &only_reads).status,
             Status::Inconclusive,
-            "{goal}"
+            "{threshold}"
         );
     }
 }
 
 #[test]
-fn a_namespace_that_is_only_read_leaves_the_goal_to_the_others() {
+fn a_namespace_that_is_only_read_leaves_the_threshold_to_the_others() {
     let constants = indoc! {"
         [namespace.constants]
         keys.count = 5
@@ -73,7 +73,7 @@ fn the_staleness_of_caches_needs_reads() {
 fn an_incident_in_the_warm_up_tests_nothing() {
     let text = with_cache(EXACT, "10ms").replace(r#"warmup = "1s""#, "warmup = '20s'");
     let text = text.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
-    let goals = [
+    let thresholds = [
         "error_rate < 5%",
         "stale_rate < 50%",
         "staleness.max < 1s",
@@ -85,7 +85,7 @@ fn an_incident_in_the_warm_up_tests_nothing() {
         "[peak.early]\nfactor = 4",
     ] {
         let early = format!("{text}{incident}\nstart = '1s'\nfor = '2s'\n");
-        assert_lacks(Lack::Incident, &goals, &early);
+        assert_lacks(Lack::Incident, &thresholds, &early);
 
         let of_whole_run = check("error_rate{during=*} < 5%", &early);
         assert_eq!(of_whole_run.status, Status::Pass);
@@ -121,13 +121,18 @@ fn a_random_fault_that_never_occurred_tests_nothing() {
         rate = '1/d'
         for = '10s'
     "};
-    let goals = ["error_rate == 0", "longest_outage < 1s", "read.max < 1s"];
-    for check in assess(&goals, &format!("{EXACT}{rare}")).checks {
-        assert_eq!(check.status, Status::Inconclusive, "{}", check.goal.text);
+    let thresholds = ["error_rate == 0", "longest_outage < 1s", "read.max < 1s"];
+    for check in assess(&thresholds, &format!("{EXACT}{rare}")).checks {
+        assert_eq!(
+            check.status,
+            Status::Inconclusive,
+            "{}",
+            check.threshold.text
+        );
     }
 }
 
-/// The clients' own site is down for 30 s. With a confidence of 95 %, 5 of 100 seeds may meet a
+/// The clients' own site is down for 30 s. With a confidence of 95%, 5 of 100 seeds may meet a
 /// limit below that; 11 are three standard deviations more. Nor can rare operations hide more than
 /// the fault lasts.
 #[test]
@@ -139,7 +144,7 @@ fn rare_operations_do_not_shorten_an_outage() {
         start = '20s'
         for = '30s'
     "};
-    let goals = ["longest_outage < 30s", "longest_outage < 70s"];
+    let thresholds = ["longest_outage < 30s", "longest_outage < 70s"];
 
     for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
         let mut wrongly_met = 0;
@@ -149,7 +154,7 @@ fn rare_operations_do_not_shorten_an_outage() {
                 .replace("seed = 7", &format!("seed = {seed}"))
                 .replace("41s", "200s")
                 .replace("40/s", rate);
-            let checks = assess(&goals, &format!("{text}{outage}")).checks;
+            let checks = assess(&thresholds, &format!("{text}{outage}")).checks;
 
             wrongly_met += usize::from(checks[0].status == Status::Pass);
             assert_eq!(checks[1].status, Status::Pass, "{rate}, {seed}");

@@ -1,4 +1,4 @@
-//! Goals in the program: exact error messages here; runs and their files in the submodules.
+//! Thresholds in the program: exact error messages here; runs and their files in the submodules.
 
 mod files;
 mod runs;
@@ -13,17 +13,17 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use crate::edgelag::{Folder, TableRow};
 
-/// The error message of `check` for a goal in single quotes.
+/// The error message of `check` for a threshold in single quotes.
 #[track_caller]
-fn refused(goal: &str) -> String {
-    let folder = Folder::empty().file("s.toml", format!("require = ['{goal}']\n{SMALL}"));
+fn refused(threshold: &str) -> String {
+    let folder = Folder::empty().file("s.toml", format!("require = ['{threshold}']\n{SMALL}"));
     let ran = folder.edgelag("check s.toml").run();
     ran.exits(2).prints_nothing().stderr()
 }
 
 #[track_caller]
-fn says(goal: &str, expected: impl IntoData) {
-    assert_text(refused(goal), expected);
+fn says(threshold: &str, expected: impl IntoData) {
+    assert_text(refused(threshold), expected);
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn names_from_tables_are_translated() {
         assert!(!said.contains("write it as"), "{said}");
     }
 
-    messages.assert_eq(stored("goals/names_from_tables_are_translated"));
+    messages.assert_eq(stored("thresholds/names_from_tables_are_translated"));
 }
 
 /// The marker covers the name with its quotes, or a string with escapes.
@@ -198,7 +198,7 @@ error: expected a comparison, found `=`
 1 | require = ['stale_rate = 0']
   |                        ^
   |
-  = help: a goal compares with <, <=, >, >= or ==
+  = help: a threshold compares with <, <=, >, >= or ==
 
 "#]],
     );
@@ -219,7 +219,7 @@ error: `stale_rate` cannot be tested for exactly this value
     says(
         "stale_rate >= 0%",
         str![[r#"
-error: `stale_rate` is never below this value, so the goal is always met
+error: `stale_rate` is never below this value, so the threshold is always met
  --> s.toml:1:27
   |
 1 | require = ['stale_rate >= 0%']
@@ -231,19 +231,19 @@ error: `stale_rate` is never below this value, so the goal is always met
     );
 }
 
-/// A time or a share below 0 is impossible, so these goals fail whatever happens.
+/// A time or a share below 0 is impossible, so these thresholds fail whatever happens.
 #[test]
-fn impossible_goals_are_refused() {
+fn impossible_thresholds_are_refused() {
     let mut messages = Transcript::default();
-    for goal in ["stale_rate < 0%", "latency{op=read}.p99 < 0ms"] {
-        messages.add(goal, refused(goal));
+    for threshold in ["stale_rate < 0%", "latency{op=read}.p99 < 0ms"] {
+        messages.add(threshold, refused(threshold));
     }
-    messages.assert_eq(stored("goals/impossible_goals_are_refused"));
+    messages.assert_eq(stored("thresholds/impossible_thresholds_are_refused"));
 }
 
-/// All errors at once, including a duplicate goal.
+/// All errors at once, including a duplicate threshold.
 #[test]
-fn errors_of_all_goals_are_reported() {
+fn errors_of_all_thresholds_are_reported() {
     let text = format!(
         "require = ['behind < 1', 'behind<', '', 'behind < 1', 'latency{{op=\"read}} < 1s']\n{SMALL}"
     );
@@ -253,15 +253,15 @@ fn errors_of_all_goals_are_reported() {
         .run()
         .exits(2)
         .stderr();
-    assert_text(said, stored("goals/errors_of_all_goals"));
+    assert_text(said, stored("thresholds/errors_of_all_thresholds"));
 }
 
-/// Goals on quantities that the scenario does not have are reported before the run, with the
+/// Thresholds on quantities that the scenario does not have are reported before the run, with the
 /// reason.
 #[test]
-fn goals_on_quantities_without_results() {
+fn thresholds_on_quantities_without_results() {
     let mut messages = Transcript::default();
-    for goal in [
+    for threshold in [
         r#"stale_rate{location="IAD"} < 1%"#,
         "read_your_writes_violations == 0",
         r#"latency{op="delete"}.p99 < 1s"#,
@@ -272,13 +272,15 @@ fn goals_on_quantities_without_results() {
     ] {
         let folder = Folder::empty().file(
             "s.toml",
-            format!("require = ['{goal}', 'stale_rate < 90%']\n{SMALL}"),
+            format!("require = ['{threshold}', 'stale_rate < 90%']\n{SMALL}"),
         );
         let said = folder.edgelag("check s.toml").run().exits(0).stderr();
-        messages.add(goal, said);
+        messages.add(threshold, said);
     }
 
-    messages.assert_eq(stored("goals/goals_on_quantities_without_results"));
+    messages.assert_eq(stored(
+        "thresholds/thresholds_on_quantities_without_results",
+    ));
 }
 
 /// Whether the table of metrics has the metric, unit, statistic and operation of a row.
@@ -297,10 +299,10 @@ fn is_in_table_of_metrics(row: &TableRow) -> bool {
         && metric.ops.iter().any(|op| op.name() == row["op"])
 }
 
-/// A goal can name every row of every published summary, with its unit.
+/// A threshold can name every row of every published summary, with its unit.
 #[test]
 #[ignore = "slow"]
-fn goals_can_name_every_row_of_a_summary() {
+fn thresholds_can_name_every_row_of_a_summary() {
     let mut wrong = BTreeSet::new();
     for folder in
         std::fs::read_dir(edgelag_test_support::repository::root().join("results/published"))

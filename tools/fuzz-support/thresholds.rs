@@ -1,4 +1,4 @@
-//! Generates goals with any figure or metric, statistic and bound. Most of them can hold.
+//! Generates thresholds with any figure or metric, statistic and bound. Most of them can hold.
 
 use rand::RngExt;
 
@@ -16,8 +16,8 @@ const BOUNDS: &[&str] = &[
     "0", "1", "0.5", "10ms", "1s", "5%", "100%", "1/s", "1kB", "1kB/s", "1 USD", "nan", "",
 ];
 
-/// The text of a goal.
-pub(crate) fn goal(rng: &mut Rng) -> String {
+/// The text of a threshold.
+pub(crate) fn threshold(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = labels(rng);
     let name = if rng.random_bool(0.5) {

@@ -1,4 +1,4 @@
-//! Splits the text of a goal into its parts: `figure{label="value", …}.stat < bound`.
+//! Splits the text of a threshold into its parts: `figure{label="value", …}.stat < bound`.
 
 use std::ops::Range;
 
@@ -9,17 +9,17 @@ use crate::text::{Diagnostic, Document};
 
 const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
 
-/// An error in the text of a goal.
-pub(super) struct GoalError {
-    /// Where the error is, in bytes from the start of the goal rather than of the scenario.
+/// An error in the text of a threshold.
+pub(super) struct ThresholdError {
+    /// Where the error is, in bytes from the start of the threshold rather than of the scenario.
     range: Range<usize>,
     message: String,
     help: Vec<String>,
 }
 
-impl GoalError {
-    pub(super) fn new(range: Range<usize>, message: impl Into<String>) -> GoalError {
-        GoalError {
+impl ThresholdError {
+    pub(super) fn new(range: Range<usize>, message: impl Into<String>) -> ThresholdError {
+        ThresholdError {
             range,
             message: message.into(),
             help: Vec::new(),
@@ -27,7 +27,7 @@ impl GoalError {
     }
 
     /// Adds a line of help.
-    pub(super) fn help(mut self, help: impl Into<String>) -> GoalError {
+    pub(super) fn help(mut self, help: impl Into<String>) -> ThresholdError {
         self.help.push(help.into());
         self
     }
@@ -35,13 +35,13 @@ impl GoalError {
     /// Places the error inside `text`, which is a string of `document`.
     pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
         let place = document.place_within_string(&text.span(), text.get_ref(), &self.range);
-        let mut diagnostic = Diagnostic::unlabelled(self.message, place);
+        let mut diagnostic = Diagnostic::unlabeled(self.message, place);
         diagnostic.help = self.help;
         diagnostic
     }
 }
 
-/// A piece of the text of a goal, with its position. It is empty if the scanner found nothing.
+/// A piece of the text of a threshold, with its position. It is empty if the scanner found nothing.
 pub(super) struct Lexeme<'t> {
     pub(super) text: &'t str,
     pub(super) range: Range<usize>,
@@ -68,7 +68,7 @@ impl<'t> Scanner<'t> {
     }
 
     /// Takes the name of a metric, or the operation before it.
-    pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, GoalError> {
+    pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, ThresholdError> {
         let name = self.take_word("_");
         if name.text.is_empty() {
             let help = "write e.g. 'stale_rate < 0.1%' or 'read.p99 < 50ms'";
@@ -91,7 +91,7 @@ impl<'t> Scanner<'t> {
     }
 
     /// Takes the labels in braces, if there are any. A comma may follow the last one.
-    pub(super) fn take_labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, GoalError> {
+    pub(super) fn take_labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, ThresholdError> {
         let mut labels = Vec::new();
         if !self.take_char('{') {
             return Ok(labels);
@@ -128,15 +128,15 @@ impl<'t> Scanner<'t> {
     }
 
     /// The error "expected `what`". It points at the next character, or at the end of the text.
-    pub(super) fn expected_error(&self, what: &str) -> GoalError {
+    pub(super) fn expected_error(&self, what: &str) -> ThresholdError {
         let length = self.rest().chars().next().map_or(0, char::len_utf8);
-        GoalError::new(
+        ThresholdError::new(
             self.position..self.position + length,
             format!("expected {what}"),
         )
     }
 
-    fn take_label(&mut self) -> Result<LabelMatcher<'t>, GoalError> {
+    fn take_label(&mut self) -> Result<LabelMatcher<'t>, ThresholdError> {
         let key = self.take_word("_");
         if key.text.is_empty() {
             return Err(self.expected_error("a label").help(LABELS_HELP));
@@ -166,7 +166,7 @@ impl<'t> Scanner<'t> {
 
     /// Takes the rest of the value that begins with the quote at `opening_quote`. `\"` and `\\`
     /// stand for a quote and a backslash.
-    fn take_quoted_value(&mut self, opening_quote: usize) -> Result<String, GoalError> {
+    fn take_quoted_value(&mut self, opening_quote: usize) -> Result<String, ThresholdError> {
         let mut value = String::new();
         let mut chars = self.rest().char_indices();
 
@@ -181,7 +181,7 @@ impl<'t> Scanner<'t> {
                     let Some((_, escaped @ ('"' | '\\'))) = chars.next() else {
                         let message = "invalid escape in the name";
                         let help = r#"write \\ for a backslash and \" for a quote in a name"#;
-                        return Err(GoalError::new(position..position + 1, message).help(help));
+                        return Err(ThresholdError::new(position..position + 1, message).help(help));
                     };
                     value.push(escaped);
                 }
@@ -189,7 +189,7 @@ impl<'t> Scanner<'t> {
             }
         }
 
-        Err(GoalError::new(
+        Err(ThresholdError::new(
             opening_quote..opening_quote + 1,
             "the name has no closing quote",
         ))
@@ -235,7 +235,7 @@ impl<'t> Scanner<'t> {
     }
 }
 
-/// Removes all white space outside quotes, so that two spellings of a goal can be compared.
+/// Removes all white space outside quotes, so that two spellings of a threshold can be compared.
 pub(super) fn remove_spaces(text: &str) -> String {
     replace_spaces(text, "")
 }
@@ -247,7 +247,7 @@ pub(super) fn collapse_spaces(text: &str) -> String {
 
 /// Trims the text, and replaces each run of white space outside quotes with `separator`.
 fn replace_spaces(text: &str, separator: &str) -> String {
-    let mut normalised = String::new();
+    let mut normalized = String::new();
     let mut in_quotes = false;
     let mut after_backslash = false;
     let mut after_space = false;
@@ -258,10 +258,10 @@ fn replace_spaces(text: &str, separator: &str) -> String {
             continue;
         }
         if after_space {
-            normalised.push_str(separator);
+            normalized.push_str(separator);
             after_space = false;
         }
-        normalised.push(c);
+        normalized.push(c);
 
         if after_backslash {
             after_backslash = false;
@@ -271,7 +271,7 @@ fn replace_spaces(text: &str, separator: &str) -> String {
             after_backslash = true;
         }
     }
-    normalised
+    normalized
 }
 
 #[cfg(test)]

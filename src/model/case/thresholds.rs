@@ -1,4 +1,4 @@
-//! Goals and objectives: the limits that the results must meet, and what is optimised.
+//! Thresholds and objectives: the limits that the results must meet, and what is optimized.
 
 use super::Figure;
 
@@ -128,8 +128,8 @@ impl From<&Selection> for Selection {
 
 /// A limit on one figure.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Goal {
-    /// The goal as the user wrote it, with single spaces. Several goals can share a text:
+pub struct Threshold {
+    /// The threshold as the user wrote it, with single spaces. Several thresholds can share a text:
     /// `error_rate < 1%` limits both failed reads and failed writes.
     pub text: String,
     /// The left side of the comparison.
@@ -140,14 +140,14 @@ pub struct Goal {
     pub limit: f64,
 }
 
-impl Goal {
+impl Threshold {
     /// Whether this value is within the limit.
     pub fn allows(&self, value: f64) -> bool {
         self.operator.holds(value, self.limit)
     }
 }
 
-/// How a goal compares a value with its limit.
+/// How a threshold compares a value with its limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Operator {
     /// `<`
@@ -163,7 +163,7 @@ pub enum Operator {
 }
 
 impl Operator {
-    /// As goals write it, such as `<=`.
+    /// As thresholds write it, such as `<=`.
     pub fn symbol(self) -> &'static str {
         match self {
             Operator::Less => "<",
@@ -191,12 +191,12 @@ impl Operator {
     }
 }
 
-/// The figure that decides among the cases that meet their goals.
+/// The figure that decides among the cases that meet their thresholds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Objective {
     /// The figure as the user wrote it.
     pub text: String,
-    /// What is optimised.
+    /// What is optimized.
     pub selection: Selection,
     /// Whether the lowest value is the best; otherwise the highest is.
     pub minimize: bool,

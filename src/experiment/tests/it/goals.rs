@@ -1,7 +1,0 @@
-//! Checks of goals, and the search for the best case that meets them.
-
-mod checks;
-mod incidents;
-mod looks;
-mod rounds;
-mod untested;
