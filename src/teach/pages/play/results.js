@@ -91,10 +91,7 @@ export class Results {
     if (!(await this.showRun(scenario, { ...request, files: ["report.html", "summary.csv"] })))
       return;
     this.wanted = null;
-    setState(
-      "finished",
-      this.baseline ? "Results, compared with those before your last change" : "Results",
-    );
+    setState("finished", this.baseline ? "Results, compared with the previous ones" : "Results");
     this.onFinished(scenario);
   }
 

@@ -204,12 +204,15 @@ fn policies(design: &Design) -> Control {
     } else {
         design.replicas.clone()
     };
-    let first = || replicas[0].clone();
+    let leader = || match &design.policy {
+        Policy::Primary { at } | Policy::Consensus { leader: at } => at.clone(),
+        _ => replicas[0].clone(),
+    };
     let all = [
         (
             "Primary",
             "Asynchronous read replicas",
-            Policy::Primary { at: first() },
+            Policy::Primary { at: leader() },
         ),
         (
             "Quorum",
@@ -219,7 +222,7 @@ fn policies(design: &Design) -> Control {
         (
             "Consensus",
             "A leader and a majority, as in Raft",
-            Policy::Consensus { leader: first() },
+            Policy::Consensus { leader: leader() },
         ),
         (
             "Multi-primary",

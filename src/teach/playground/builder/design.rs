@@ -73,17 +73,21 @@ impl Design {
         let (client, traffic) = file.get("client")?.as_table()?.iter().next()?;
         let population = case.populations.iter().find(|it| it.name == *client)?;
 
+        // A control must describe all of the traffic, or it would not show what is simulated.
+        let is_only_client = case.populations.iter().all(|it| it.name == *client);
+        let are_totals = traffic
+            .get("per_location")
+            .or(file.get("traffic"))
+            .is_none();
         let listed = traffic.get("at").and_then(Value::as_array).map(Vec::len);
+        let are_listed = is_only_client && listed == Some(population.at.len());
         let rate = |key: &str| {
-            Some(
-                traffic
-                    .get(key)?
-                    .clone()
-                    .try_into::<Rate>()
-                    .ok()?
-                    .as_per_second(),
-            )
+            let rate: Rate = traffic.get(key)?.clone().try_into().ok()?;
+            (is_only_client && are_totals).then(|| rate.as_per_second())
         };
+
+        let own_cache = get(store, &["cache", "edge"]);
+        let is_purged = namespace.edge.iter().any(|it| it.purge.is_some());
         let is_in_file = |fault: &Fault| {
             get(&file, &["fault", FAULT, "what", fault.kind, "at"])
                 == Some(&fault.at.clone().into())
@@ -97,10 +101,10 @@ impl Design {
                 None => Policy::read(case, namespace),
             },
             replicas: names(case, &namespace.placement.at),
-            clients: (listed == Some(population.at.len())).then(|| names(case, &population.at)),
+            clients: are_listed.then(|| names(case, &population.at)),
             ttl: get(store, &["cache", "edge", "ttl"])
                 .map(|it| it.as_str().unwrap_or_default().to_owned()),
-            purges: get(store, &["cache", "edge", "purge"]).is_some_and(Value::is_table),
+            purges: own_cache.is_some() && is_purged,
             fault: Fault::all(case).into_iter().find(is_in_file),
             reads: rate("reads"),
             writes: rate("writes"),
@@ -121,6 +125,10 @@ impl Design {
             Policy::Quorum { r, w } => {
                 let count = replicas.len() as u16;
                 (*r, *w) = (count.min(*r), count.min(*w));
+            }
+            Policy::Other if self.replicas.len() == 1 => {
+                let at = replicas[0].clone();
+                self.policy = Policy::Primary { at };
             }
             _ => {}
         }
@@ -197,10 +205,13 @@ impl Design {
             Policy::Preset(name) => vec![("system", text(name))],
             Policy::Other => vec![("replication", table_if(true))],
         });
+
+        // Otherwise, a plain TTL would inherit the purges of its preset.
+        let no_purges = (self.has_preset() && self.ttl.is_some()).then(|| "off".into());
         settings.extend([
             ("cache.edge", table_if(self.ttl.is_some() || self.purges)),
             ("cache.edge.ttl", self.ttl.as_deref().and_then(text)),
-            ("cache.edge.purge", table_if(self.purges)),
+            ("cache.edge.purge", table_if(self.purges).or(no_purges)),
             ("cache.edge.purge.by", self.purges.then(|| "key".into())),
         ]);
         settings

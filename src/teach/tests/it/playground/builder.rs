@@ -132,3 +132,41 @@ fn impossible_choices_are_explained() {
         assert!(choose(&start(), "Keys", number).is_err(), "{number}");
     }
 }
+
+#[test]
+fn a_plain_ttl_turns_off_the_purges_of_a_preset() {
+    let clicks = [
+        ("Or a preset", "CDN with purges"),
+        ("Edge cache", "60 s TTL"),
+    ];
+    let text = after(&start(), &clicks);
+    assert!(is_selected(&text, "Edge cache", "60 s TTL"));
+
+    let inheriting = text.replace(r#"cache.edge.purge = "off""#, "");
+    assert!(is_selected(&inheriting, "Edge cache", "60 s TTL + purge"));
+}
+
+#[test]
+fn a_rate_has_no_control_unless_it_is_the_total() {
+    for text in [
+        format!("traffic = '2x'\n{}", start()),
+        start() + "per_location = true",
+        start() + "[client.visitors]\nat = 'SYD'\nreads = '1/s'",
+    ] {
+        assert!(
+            controls(&text)
+                .iter()
+                .all(|it| it["label"] != "Reads per second"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_single_copy_becomes_the_primary_of_a_second_replica() {
+    let single = start()
+        .replace(r#"["IAD", "FRA"]"#, "['FRA']")
+        .replace("primary-backup", "single");
+    let text = after(&single, &[("Replicas", "Tokyo")]);
+    assert!(is_selected(&text, "Primary location", "Frankfurt"));
+}
