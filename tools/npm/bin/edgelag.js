@@ -10,7 +10,7 @@ import { spawnProgram } from "../lib/server.js";
  */
 async function runProgram(args) {
   // The handlers come first: a signal right after the start would otherwise end only this process.
-  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+  for (const name of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
     process.on(name, () => {
       // On Windows, the console informs the program, and `kill` would end it by force. Elsewhere
       // the program may get the signal through its process group, too, and counts both as one

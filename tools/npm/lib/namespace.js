@@ -22,7 +22,7 @@ const READERS = {
 };
 
 // Headers are UTF-8 in workerd. Elsewhere, each character of a header is one byte.
-const hasTextHeaders = typeof WebSocketPair === "function";
+const hasTextHeaders = typeof globalThis.WebSocketPair === "function";
 const utf8 = (text) => new TextEncoder().encode(text);
 
 function toHeader(text) {

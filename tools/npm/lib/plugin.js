@@ -47,7 +47,11 @@ async function serverUrl(name, { url, scenario, args = [] }) {
   return server.url;
 }
 
-/** A binding with its server, its headers, and the name of its service in workerd. */
+/**
+ * A binding with its server, its headers, and the name of its service in workerd.
+ *
+ * @param {{ name: string, options?: any }} binding as the user wrote it
+ */
 async function resolveBinding({ name, options = {} }) {
   const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
   if (unknown) {

@@ -3,6 +3,8 @@ import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 
+/** @import { Socket } from "node:net" */
+
 /**
  * The arguments for tests: time passes only with operations and on request, and nobody else reads.
  */
@@ -37,16 +39,22 @@ export function spawnProgram(args, stdio) {
   if (child.pid === undefined || process.platform === "win32") return child;
 
   // No handler runs after SIGKILL, but the system closes our end of the pipe, which ends `read`.
-  const options = { stdio: ["pipe", "ignore", "ignore"], detached: true };
-  const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], options);
+  const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
   watchdog.on("error", () => process.once("exit", () => child.kill()));
   watchdog.unref();
-  watchdog.stdin?.unref();
+  /** @type {Socket} */ (watchdog.stdin)?.unref();
   child.once("exit", () => watchdog.kill("SIGKILL"));
   return child;
 }
 
-/** Starts `edgelag serve` on a free port. See index.d.ts. */
+/**
+ * Starts `edgelag serve` on a free port.
+ *
+ * @type {typeof import("./index.js").startServer}
+ */
 export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}) {
   const store = scenario ? [scenario] : WORKERS_KV;
   const hasAddress = args.some((arg) => arg.startsWith("--address"));
@@ -56,14 +64,15 @@ export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}
 
   // Until the server listens, its messages are kept: they say why it does not start.
   const messages = [];
-  let receive = (line) => messages.push(line);
+  let receive = (line) => void messages.push(line);
   createInterface(child.stderr).on("line", (line) => receive(line));
   const url = await listeningUrl(child, closed, messages);
   receive = onMessage ?? (() => {});
   for (const line of messages) receive(line);
 
   // A running server must not keep this process alive.
-  const handles = [child, child.stdout, child.stderr];
+  const pipes = /** @type {Socket[]} */ ([child.stdout, child.stderr]);
+  const handles = [child, ...pipes];
   for (const handle of handles) handle.unref();
 
   async function stop() {

@@ -14,7 +14,9 @@ import { fileURLToPath } from "node:url";
 
 const source = fileURLToPath(new URL("..", import.meta.url));
 // The source is private, because without this script it would be published without a program.
-const { private: _, ...manifest } = JSON.parse(fs.readFileSync(path.join(source, "package.json")));
+const { private: _, ...manifest } = JSON.parse(
+  fs.readFileSync(path.join(source, "package.json"), "utf8"),
+);
 const [folder, ...given] = process.argv.slice(2);
 
 function fail(message) {
@@ -32,7 +34,7 @@ function parseProgram(argument) {
   return { name: `@edgelag/${os}-${cpu}`, os, cpu, file };
 }
 
-/** Packs the licences and `files`, which maps paths in the package to their sources. */
+/** Packs the licenses and `files`, which maps paths in the package to their sources. */
 function pack(manifest, files) {
   const sources = { ...files };
   for (const name of ["LICENSE-MIT", "LICENSE-APACHE"]) {

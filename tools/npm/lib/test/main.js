@@ -17,7 +17,7 @@ export async function main(argv) {
 
   try {
     const options = parseOptions(argv);
-    if (options.help) {
+    if (!options) {
       console.log(HELP);
       return 0;
     }

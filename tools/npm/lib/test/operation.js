@@ -64,7 +64,7 @@ export function writeOf(request, namespace, key) {
 
   // An invalid time stays as it is, so that the server's error names it.
   if (!(ttl >= MIN_TTL)) return { namespace, key, request, ttl };
-  query.set("expiration_ttl", ttl);
+  query.set("expiration_ttl", String(ttl));
   return { namespace, key, request: { ...request, path: `${pathname}?${query}` }, ttl };
 }
 

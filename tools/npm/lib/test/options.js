@@ -21,20 +21,20 @@ Exit codes: 0 passed; 1 stale reads make the suite fail; 2 wrong arguments, or t
 Example:
   edgelag test -- npm test`;
 
-const OPTIONS = {
+const OPTIONS = /** @type {const} */ ({
   schedules: { type: "string" },
   seed: { type: "string" },
   "time-limit": { type: "string" },
   scenario: { type: "string" },
   out: { type: "string" },
   help: { type: "boolean", short: "h" },
-};
+});
 
 const SECONDS_PER_UNIT = { s: 1, min: 60, h: 3600 };
 
 /**
- * Returns `{ help }` or `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds.
- * Throws if invalid.
+ * Returns `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds, or `null` for
+ * `--help`. Throws if invalid.
  */
 export function parseOptions(argv) {
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
@@ -43,7 +43,7 @@ export function parseOptions(argv) {
     options: OPTIONS,
     allowPositionals: true,
   });
-  if (values.help) return { help: true };
+  if (values.help) return null;
 
   const command = argv.slice(end + 1);
   if (command.length === 0 || positionals.length > 0) {
@@ -54,14 +54,14 @@ export function parseOptions(argv) {
 
   return {
     command,
-    seeds: seedsOf(values),
+    seeds: seedsOf(values.seed, values.schedules),
     timeLimit: seconds(values["time-limit"]),
     scenario: values.scenario,
     out: values.out ?? ".",
   };
 }
 
-function seedsOf({ seed, schedules }) {
+function seedsOf(seed, schedules) {
   if (seed !== undefined && schedules !== undefined) {
     throw new Error("use either --seed or --schedules");
   }

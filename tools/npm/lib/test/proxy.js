@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { respond, send } from "./http.js";
 
-/** The headers by which the server recognises requests from pages of other sites. */
+/** The headers by which the server recognizes requests from pages of other sites. */
 const CHECKED = ["host", "origin", "sec-fetch-site"];
 
 /**
@@ -53,5 +53,6 @@ export async function startProxy({ stores, checkUrl, ownSessions }) {
     server.closeAllConnections();
     await queue;
   }
-  return { url: `http://127.0.0.1:${server.address().port}`, errors, stop };
+  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
+  return { url: `http://127.0.0.1:${port}`, errors, stop };
 }

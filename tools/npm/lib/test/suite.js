@@ -52,6 +52,7 @@ export async function runSuite(command, { url, timeLimit, signal }) {
 /** Starts the command in a process group of its own, so that its workers can be ended, too. */
 function startGroup(command, url) {
   // Without input, test runners do not watch files.
+  /** @type {import("node:child_process").SpawnOptions} */
   const options = { stdio: ["ignore", "pipe", "pipe"], env: { ...process.env, EDGELAG_URL: url } };
 
   if (IS_WINDOWS) {
