@@ -303,7 +303,7 @@ fn preset_list(design: &Design) -> Control {
 fn cache(design: &Design) -> Control {
     let choice = |label: &str, seconds: Option<u32>, purges: bool| {
         Choice::new(label, design, |it| {
-            (it.ttl, it.purges) = (seconds.map(|it| format!("{it}s")), purges)
+            (it.ttl, it.purges) = (seconds.map(|it| format!("{it}s")), purges);
         })
     };
 
@@ -325,7 +325,7 @@ fn faults(design: &Design, case: &Case) -> Control {
     let mut choices = vec![Choice::new("None", design, |it| it.fault = None)];
     for fault in Fault::all(case) {
         choices.push(Choice::new(&fault.label, design, |it| {
-            it.fault = Some(fault.clone())
+            it.fault = Some(fault.clone());
         }));
     }
 

@@ -68,7 +68,7 @@ fn every_choice_takes_effect() {
                 let expected = control["kind"] != "checkbox" || choice["is_selected"] == false;
                 match choose(&text, name, label) {
                     Ok(new) => {
-                        assert_eq!(is_selected(&new, name, label), expected, "{label}\n{new}")
+                        assert_eq!(is_selected(&new, name, label), expected, "{label}\n{new}");
                     }
                     Err(reason) => rejected.push(format!("{name}: {label}: {reason}")),
                 }
