@@ -78,7 +78,7 @@ class Validation:
     def visibility(self):
         """The difference between the curves of t-visibility, and that of random errors alone."""
         row = self.metrics.get("t-visibility, RMS difference")
-        return f"{row['measured']} % ({row['predicted']}%)" if row else ""
+        return f"{row['measured']}% ({row['predicted']}%)" if row else ""
 
     def known_differences(self):
         """What the first lines of the scenario say about differences to the real system."""
