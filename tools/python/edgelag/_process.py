@@ -13,7 +13,7 @@ from ._program import environment, program
 from ._progress import Progress
 from ._workers import Workers
 
-PROGRESS = re.compile(r"progress: (?P<text>(?P<percent>\d+) % of .*)")
+PROGRESS = re.compile(r"progress: (?P<text>(?P<percent>\d+)% of .*)")
 # Seconds that the program gets to save its finished trials before it is killed.
 TIME_TO_STOP = 10
 
