@@ -133,8 +133,8 @@ def cache_traffic():
 
 
 def flows():
-    """The broken flows, their retries and the times that they needed among these results."""
-    return chosen_metrics("broken flows", "retries", "longest")
+    """The failed flows, their retries and the times that they needed among these results."""
+    return chosen_metrics("failed flows", "retries", "longest")
 
 
 def chosen_metrics(*beginnings):

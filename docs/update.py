@@ -127,7 +127,7 @@ def scenario_tables(text, names):
 def quotation(block):
     """A block that quotes a file of the repository."""
     if block["kind"] == "published":
-        answer = ROOT / "results/published" / block["name"] / "answer.txt"
+        answer = ROOT / "results/published" / block["name"] / "summary.txt"
         text = excerpt(answer.read_text(), block["parts"])
     else:
         scenario = ROOT / block["name"]

@@ -5,7 +5,7 @@
     python3 tools/metros.py package/data/cities.json
 
 Populations are those of urban agglomerations in 2020, in thousands, from
-`tools/places/agglomerations.csv`:
+`tools/locations/agglomerations.csv`:
 
 - "UN 2018": United Nations, World Urbanization Prospects, the 2018 revision, file 12 (CC BY 3.0
   IGO). Where the UN lists the cities of one built-up area separately, the column `parts` names
@@ -150,7 +150,7 @@ class Area:
 def areas_of_edges(cities):
     """The areas of all edge locations, with the populations of the database."""
     areas = {}
-    for place in read_csv(TOPOLOGY / "places.csv"):
+    for place in read_csv(TOPOLOGY / "locations.csv"):
         if place["kind"] != "edge":
             continue
 
@@ -165,7 +165,7 @@ def areas_of_edges(cities):
 def use_agglomerations(areas):
     """Replaces the populations for which there is a better source."""
     by_main_location = {area.codes[0]: area for area in areas}
-    for row in read_csv(ROOT / "tools/places/agglomerations.csv"):
+    for row in read_csv(ROOT / "tools/locations/agglomerations.csv"):
         area = by_main_location.get(row["location"])
         if area is None:
             sys.exit(f"no main location of an area: {row['location']}")

@@ -5,9 +5,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use edgelag_experiment::{
-    Candidate, Compared, Decision, FigureValue, Missing, SolvedValue, Status,
+    Candidate, Compared, Decision, MetricValue, Missing, SolvedValue, Status,
 };
-use edgelag_model::case::{Figure, Selection};
+use edgelag_model::case::{Metric, Selection};
 use edgelag_report::{Bundle, Extent, sample_in_words};
 
 use crate::estimate::Estimate;
@@ -143,7 +143,7 @@ struct MetricEntry {
     ci_hi: Option<f64>,
     /// Whether the run ended before the measured time did.
     at_least: bool,
-    /// Why there is no value: `not_simulated`, `no_price`, `untested` or `no_answers`.
+    /// Why there is no value: `not_simulated`, `no_price`, `untested` or `no_responses`.
     missing: Option<&'static str>,
 }
 
@@ -157,8 +157,8 @@ impl MetricEntry {
         let asked = thresholds.chain(objective).chain(decision.shown()).cloned();
 
         let candidates = &decision.candidates;
-        let is_known = |&figure: &Figure| candidates.iter().any(|it| it.value(figure).is_ok());
-        let others = Figure::all().filter(is_known).map(Selection::new);
+        let is_known = |&metric: &Metric| candidates.iter().any(|it| it.value(metric).is_ok());
+        let others = Metric::all().filter(is_known).map(Selection::new);
         let selections: Vec<Selection> = asked.chain(others).unique().collect();
 
         let pairs = candidates.iter().cartesian_product(&selections);
@@ -174,11 +174,11 @@ impl MetricEntry {
 
         MetricEntry {
             case: candidate.assessment.case.clone(),
-            metric: selection.figure.name(),
-            namespace: value.and_then(FigureValue::namespace_in_files),
+            metric: selection.metric.name(),
+            namespace: value.and_then(MetricValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
-            unit: selection.figure.unit().in_files().name(),
+            unit: selection.metric.unit().in_files().name(),
             value: value.map(|value| value.estimate.value),
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),

@@ -98,7 +98,7 @@ pub struct ScenarioError {
 pub struct Mistake {
     /// What is wrong, in one line.
     pub message: String,
-    /// How to mend it; may be empty.
+    /// How to fix it; may be empty.
     pub help: Vec<String>,
     /// The text in which it is: a file name, `preset:NAME`, or an option such as `--set`.
     pub source: String,
@@ -110,7 +110,7 @@ pub struct Mistake {
 
 impl Mistake {
     fn new(diagnostic: &Diagnostic, sources: &SourceMap) -> Mistake {
-        let located = sources.locate(&diagnostic.primary.place);
+        let located = sources.locate(&diagnostic.primary.span);
         let source = located.as_ref().map_or("", |located| located.name);
         let before = located
             .as_ref()

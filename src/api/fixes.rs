@@ -4,7 +4,7 @@
 use itertools::Itertools;
 
 use edgelag_base::{Duration, SourceFile};
-use edgelag_experiment::{Assessment, Decision, FigureValue, Status, TimeSearch};
+use edgelag_experiment::{Assessment, Decision, MetricValue, Status, TimeSearch};
 use edgelag_explain::{
     Candidate, Change, Fix, FixComparison, FixPlan, RejectedFix, Target, TestedFix, TimedFix,
 };
@@ -240,7 +240,7 @@ impl FixBench<'_> {
                 (Err(error), _) => search.refuse(time, first_message(&error)),
             }
         }
-        Ok(search.answer())
+        Ok(search.solution())
     }
 
     /// The fixes without the unchanged case, in the order of [`FixComparison::tested`].
@@ -327,7 +327,7 @@ impl FixBench<'_> {
 fn estimate(assessment: &Assessment) -> f64 {
     assessment
         .objective_value()
-        .map_or(f64::INFINITY, FigureValue::value)
+        .map_or(f64::INFINITY, MetricValue::value)
 }
 
 fn first_message(error: &LoadError) -> String {

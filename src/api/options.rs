@@ -57,10 +57,10 @@ impl<'a> Options<'a> {
     /// Puts the replicas of every system in these places, the leader in the first one. The
     /// [warnings](crate::Results::warnings) name the systems that do not fit there.
     #[must_use]
-    pub fn regions(mut self, places: impl IntoIterator<Item = impl Into<String>>) -> Self {
+    pub fn regions(mut self, regions: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.edits
             .regions
-            .extend(places.into_iter().map(Into::into));
+            .extend(regions.into_iter().map(Into::into));
         self
     }
 

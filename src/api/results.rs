@@ -150,7 +150,7 @@ impl Results {
     pub fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {
             name: &self.name,
-            warnings: &self.scenario.warnings_besides_answer(),
+            warnings: &self.scenario.warnings_besides_summary(),
             command: &self.command,
             inputs: &self.inputs,
             ..self.findings.bundle(&self.scenario)

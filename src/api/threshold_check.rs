@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_experiment::{Assessment, Check, FigureValue, Status};
+use edgelag_experiment::{Assessment, Check, MetricValue, Status};
 use edgelag_model::case::Unit;
 
 /// How one case does against one threshold, as in `thresholds.csv`. Of several namespaces or
@@ -45,7 +45,7 @@ pub struct ThresholdCheck {
     /// Whether the case meets the threshold.
     pub status: Status,
     /// Why the value does not decide: `too_few_samples`, `not_guaranteed`, `not_simulated`,
-    /// `no_price`, `untested`, `no_answers`, `overloaded`, or `not_allowed` if the case exceeds a
+    /// `no_price`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if the case exceeds a
     /// limit of its system.
     pub reason: Option<&'static str>,
     /// Number of trials behind the value.
@@ -64,22 +64,22 @@ impl ThresholdCheck {
 
     fn new(assessment: &Assessment, check: &Check) -> ThresholdCheck {
         let threshold = &check.threshold;
-        let figure = threshold.selection.figure;
+        let metric = threshold.selection.metric;
         let value = check.value.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
         ThresholdCheck {
             case: assessment.case.clone(),
             threshold: threshold.text.clone(),
-            metric: figure.name(),
-            label: figure.label(),
-            namespace: value.and_then(FigureValue::namespace_in_files),
+            metric: metric.name(),
+            label: metric.label(),
+            namespace: value.and_then(MetricValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
             value: value.map(|value| value.estimate.value),
             is_at_least: value.is_some_and(|value| value.is_at_least),
-            unit: figure.unit().in_files().name(),
-            is_share: figure.unit() == Unit::Share,
+            unit: metric.unit().in_files().name(),
+            is_share: metric.unit() == Unit::Share,
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
             operator: threshold.operator.symbol(),

@@ -8,10 +8,10 @@ use rustc_hash::FxHashMap;
 use super::KeyId;
 
 /// The array of a [`KeyRows`] has about this many places for each key that is present, at most.
-const PLACES_PER_KEY: usize = 64;
+const SLOTS_PER_KEY: usize = 64;
 
 /// The longest such array; 4 MB. Keys are usually numbered by popularity, so it serves most reads.
-const MAX_PLACES: usize = 1 << 20;
+const MAX_SLOTS: usize = 1 << 20;
 
 /// Gives keys the rows 0, 1, 2, … of a table, in the order in which they are added.
 ///
@@ -47,7 +47,7 @@ impl KeyRows {
         self.extend_array();
 
         match self.first.get_mut(key.index()) {
-            Some(place) => *place = Some(row),
+            Some(slot) => *slot = Some(row),
             None => _ = self.later.insert(key, row),
         }
         self.count - 1
@@ -67,7 +67,7 @@ impl KeyRows {
 
     /// Makes the array as long as is useful, and as the number of keys justifies.
     fn extend_array(&mut self) {
-        let justified = self.count.saturating_mul(PLACES_PER_KEY).min(MAX_PLACES);
+        let justified = self.count.saturating_mul(SLOTS_PER_KEY).min(MAX_SLOTS);
         let length = justified.min(self.end).next_power_of_two();
         if length <= self.first.len() {
             return;
@@ -148,7 +148,7 @@ mod tests {
 
             map.get_or_insert_with(key, || step);
             expected.entry(key).or_insert(step);
-            assert!(map.rows.first.len() <= 2 * PLACES_PER_KEY * expected.len());
+            assert!(map.rows.first.len() <= 2 * SLOTS_PER_KEY * expected.len());
         }
 
         let in_order = expected.iter().map(|(&key, value)| (key, value));

@@ -1,4 +1,4 @@
-//! What is wrong with a value that the user wrote, and how to mend it.
+//! What is wrong with a value that the user wrote, and how to fix it.
 
 use std::fmt;
 

@@ -16,7 +16,7 @@ pub const FAILED: u8 = 1;
 /// The exit code after a mistake in the arguments or the files.
 pub const USER_ERROR: u8 = 2;
 /// The exit code if the data cannot decide between success and [`FAILED`].
-pub const UNDECIDED: u8 = 3;
+pub const INCONCLUSIVE: u8 = 3;
 /// The exit code after a failure of the disk or the system.
 pub const IO_ERROR: u8 = 4;
 /// The exit code of results for which shards are missing.

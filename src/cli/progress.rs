@@ -15,7 +15,7 @@ use console::Term;
 use indicatif::{HumanDuration, ProgressBar, ProgressState, ProgressStyle};
 
 use edgelag_experiment::{CaseTrials, Plan, TrialId};
-use edgelag_report::live_figures;
+use edgelag_report::live_metrics;
 use edgelag_sim::counters::Observations;
 
 use crate::output::print_message;
@@ -187,7 +187,7 @@ impl<'a> LiveTable<'a> {
         let (screen_lines, _) = Term::stderr().size();
         let lines = usize::from(screen_lines).saturating_sub(OTHER_LINES).max(1);
         self.bar
-            .set_prefix(format!("{}\n", live_figures(&state.cases, lines)));
+            .set_prefix(format!("{}\n", live_metrics(&state.cases, lines)));
         state.last_drawn = Instant::now();
     }
 }

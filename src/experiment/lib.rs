@@ -18,7 +18,7 @@ pub use decision::checks::{Check, Doubt, Status};
 pub use decision::compare::{Compared, Comparison, DifferenceVerdict, compare};
 pub use decision::conclusion::Decision;
 pub use decision::difference::{are_different, has_gap};
-pub use decision::figures::{FigureValue, Figures, Lack, Missing};
+pub use decision::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 pub use decision::placement::PlacementSearch;
 pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit, digits_to_distinguish};
 pub use decision::rounds::{Standing, next_round};

@@ -7,7 +7,7 @@ use edgelag_scenario::Scenario;
 
 use crate::analysis::{Explanation, FlowExplanation, RecordedTrial, WhyError, WhyQuery};
 use crate::fixes::FixPlan;
-use crate::render::{FixComparison, Why, without_broken_flows, without_stale_reads};
+use crate::render::{FixComparison, Why, without_failed_flows, without_stale_reads};
 
 /// A question about stale reads or broken flows, with the trial that answers it.
 pub struct Inquiry<'a> {
@@ -105,6 +105,6 @@ impl Explained<'_> {
         } else {
             self.why(None).to_text(&scenario.title, trial)
         };
-        without_broken_flows(query, trial) + &answer
+        without_failed_flows(query, trial) + &answer
     }
 }

@@ -24,7 +24,7 @@ pub(crate) enum Defect {
     /// The format is known, but the file as a whole does not follow it.
     #[error("{}", escape(.0))]
     Invalid(String),
-    #[error("{} (format: {format})\n  = help: mend or remove these lines", escape(.lines))]
+    #[error("{} (format: {format})\n  = help: fix or remove these lines", escape(.lines))]
     UnreadableLines { format: &'static str, lines: String },
     #[error("no usable times or requests (format: {format}){}", list(.notes))]
     NothingUsable {

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use edgelag_base::words::pluralize;
 use edgelag_scenario::text::escape;
 
+use crate::aliases::{FilePath, LocationAliases, location};
 use crate::distribution::Unit;
 use crate::error::{Defect, ReadError};
 use crate::formats::recognize;
 use crate::measured::{Measured, Purpose, Traffic};
-use crate::places::{FilePath, Places, location};
 use crate::reading::{Input, Reading};
 use crate::request_log::{Recorder, RequestLog};
 use crate::text::{LineCount, decode};
@@ -140,7 +140,7 @@ impl Source {
 /// Evaluates the files, in their order. Files of the same format and place are one log.
 pub(crate) fn sources(
     files: Vec<MeasurementFile>,
-    places: &Places,
+    aliases: &LocationAliases,
     purpose: Purpose,
 ) -> Vec<Source> {
     let mut groups: Vec<Vec<MeasurementFile>> = Vec::new();
@@ -149,14 +149,14 @@ pub(crate) fn sources(
         let mut group = groups.len();
         if let Some(log) = file.part_of_log() {
             // Only a validation asks where a server has measured.
-            let is_of_one_place =
+            let is_of_one_location =
                 purpose == Purpose::Validation && log.recorder() == Recorder::Server;
-            let place = if is_of_one_place {
-                FilePath(&file.path).place(places)
+            let location_name = if is_of_one_location {
+                FilePath(&file.path).location_name(aliases)
             } else {
                 None
             };
-            let location = place.map(|name| location(name, places));
+            let location = location_name.map(|name| location(name, aliases));
             group = *group_of_log.entry((file.format, location)).or_insert(group);
         }
 
@@ -236,10 +236,10 @@ fn join(files: &[MeasurementFile], measured: &mut Measured) -> Option<RequestLog
     Some(whole)
 }
 
-/// Warnings about the names in `places` that are not among the `known` ones. A mistyped address
+/// Warnings about the names in `aliases` that are not among the `known` ones. A mistyped address
 /// would otherwise change nothing, without a word.
-pub(crate) fn unused_places(places: &Places, known: &BTreeSet<&str>) -> Vec<String> {
-    let unused = places.keys().filter(|name| !known.contains(name.as_str()));
+pub(crate) fn unused_aliases(aliases: &LocationAliases, known: &BTreeSet<&str>) -> Vec<String> {
+    let unused = aliases.keys().filter(|name| !known.contains(name.as_str()));
     unused
         .map(|name| format!("--location: the files don't mention `{}`", escape(name)))
         .collect()

@@ -99,7 +99,7 @@ impl Histograms {
                 let ratio = share_estimate(total.hits / total.lookups, Some(total.lookups));
                 measured.observations.push(Observation::for_reads(
                     MetricName::HitRatio,
-                    group.place.as_deref(),
+                    group.location_name.as_deref(),
                     ratio,
                 ));
             }

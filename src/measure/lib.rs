@@ -14,6 +14,7 @@
 //! # Ok::<(), edgelag_measure::ReadError>(())
 //! ```
 
+mod aliases;
 mod args;
 mod card;
 mod commands;
@@ -28,13 +29,13 @@ mod measured;
 mod observation;
 mod observations;
 mod outcome;
-mod places;
 mod reading;
 mod request_log;
 mod text;
 mod validation;
 mod visibility;
 
+pub use aliases::LocationAliases;
 pub use args::Command;
 pub use error::ReadError;
 pub use file::MeasurementFile;
@@ -43,7 +44,6 @@ pub use history::{History, HistoryError, Name, Record, SkippedRows};
 pub use measured::Purpose;
 pub use observation::Observation;
 pub use observations::{Observations, observations};
-pub use places::Places;
 pub use text::LineCount;
 pub use validation::{Conformity, Validated};
 pub use visibility::{Visibility, visibility};

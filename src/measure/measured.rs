@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use edgelag_model::workload::{OpKind, operation_kind};
 
+use crate::aliases::Ends;
 use crate::distribution::Distribution;
 use crate::observation::Observation;
-use crate::places::Ends;
 
 /// What measurements are read for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -76,15 +76,15 @@ impl Measured {
     }
 
     /// All names and addresses that the user can give a location.
-    pub(crate) fn places(&self) -> impl Iterator<Item = &str> {
-        let of_traffic = self.traffic.iter().flat_map(|all| all.by_place.keys());
-        self.measured_places()
+    pub(crate) fn aliases(&self) -> impl Iterator<Item = &str> {
+        let of_traffic = self.traffic.iter().flat_map(|all| all.by_location.keys());
+        self.measured_locations()
             .chain(of_traffic.filter_map(Option::as_deref))
     }
 
     /// The places that have times or round trips.
-    pub(crate) fn measured_places(&self) -> impl Iterator<Item = &str> {
-        let of_times = self.times.iter().map(|times| &times.of.place);
+    pub(crate) fn measured_locations(&self) -> impl Iterator<Item = &str> {
+        let of_times = self.times.iter().map(|times| &times.of.location_name);
         let ends = self.round_trips.iter().map(|trips| &trips.ends);
 
         of_times
@@ -97,15 +97,17 @@ impl Measured {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Group {
     /// As the file names it; `None` if it names none.
-    pub(crate) place: Option<String>,
+    pub(crate) location_name: Option<String>,
     pub(crate) operation: Operation,
 }
 
 impl Group {
     /// An empty name is no place.
-    pub(crate) fn new(place: Option<&str>, operation: Operation) -> Group {
+    pub(crate) fn new(location_name: Option<&str>, operation: Operation) -> Group {
         Group {
-            place: place.filter(|name| !name.is_empty()).map(str::to_owned),
+            location_name: location_name
+                .filter(|name| !name.is_empty())
+                .map(str::to_owned),
             operation,
         }
     }
@@ -177,31 +179,31 @@ pub(crate) struct Traffic {
     /// The length of the period. `None` if the file has rates: the counts are then those of one
     /// second.
     pub(crate) seconds: Option<f64>,
-    pub(crate) by_place: BTreeMap<Option<String>, RequestCounts>,
+    pub(crate) by_location: BTreeMap<Option<String>, RequestCounts>,
 }
 
 impl Traffic {
     pub(crate) fn during(seconds: f64) -> Traffic {
         Traffic {
             seconds: Some(seconds),
-            by_place: BTreeMap::new(),
+            by_location: BTreeMap::new(),
         }
     }
 
     pub(crate) fn for_rates() -> Traffic {
         Traffic {
             seconds: None,
-            by_place: BTreeMap::new(),
+            by_location: BTreeMap::new(),
         }
     }
 
     pub(crate) fn add(&mut self, group: Group, count: f64) {
-        let counts = self.by_place.entry(group.place).or_default();
+        let counts = self.by_location.entry(group.location_name).or_default();
         counts.add(group.operation, count);
     }
 
     pub(crate) fn total(&self) -> f64 {
-        self.by_place.values().map(RequestCounts::total).sum()
+        self.by_location.values().map(RequestCounts::total).sum()
     }
 
     /// The requests per second that `count` of them make.

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use edgelag_model::case::{Metric, MetricName, MetricUnit};
+use edgelag_model::case::{MetricDefinition, MetricName, MetricUnit};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::Estimate;
 
@@ -35,17 +35,17 @@ impl Observation {
 
     /// The unit of the value, as in `edgelag list metrics`.
     pub fn unit(&self) -> MetricUnit {
-        Metric::from_name(self.metric).map_or(MetricUnit::Seconds, |metric| metric.unit)
+        MetricDefinition::from_name(self.metric).map_or(MetricUnit::Seconds, |metric| metric.unit)
     }
 
     /// The statistic `rate` of a metric of reads.
     pub(crate) fn for_reads(
         metric: MetricName,
-        place: Option<&str>,
+        location_name: Option<&str>,
         estimate: Estimate,
     ) -> Observation {
         Observation {
-            location: place.unwrap_or_default().to_owned(),
+            location: location_name.unwrap_or_default().to_owned(),
             operation: OpKind::Read.name(),
             metric: metric.name(),
             stat: "rate".to_owned(),

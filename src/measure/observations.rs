@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use edgelag_model::case::MetricName;
 use edgelag_stats::{Estimate, SampledEstimate};
 
+use crate::aliases::{FilePath, LocationAliases};
 use crate::error::ReadError;
 use crate::file::{MeasurementFile, Source, sources};
 use crate::history::History;
 use crate::measured::{Operation, Purpose, TimeKind, Times};
 use crate::observation::Observation;
-use crate::places::{FilePath, Places};
 use crate::visibility::visibility;
 
 /// What clients have measured.
@@ -25,16 +25,16 @@ pub struct Observations {
 }
 
 /// The values of files that were read for a [`Purpose::Validation`]. A file without places has the
-/// location in its name, or the one that `places` gives to its name.
+/// location in its name, or the one that `aliases` gives to its name.
 ///
 /// # Errors
 /// A file has nothing to compare.
 pub fn observations(
     files: Vec<MeasurementFile>,
-    places: &Places,
+    aliases: &LocationAliases,
 ) -> Result<Observations, ReadError> {
     let mut all = Observations::default();
-    for mut source in sources(files, places, Purpose::Validation) {
+    for mut source in sources(files, aliases, Purpose::Validation) {
         let mut values = values_of(&mut source);
         if values.is_empty() {
             source.measured.note(
@@ -43,9 +43,9 @@ pub fn observations(
             return Err(source.nothing_usable());
         }
 
-        if let Some(place) = FilePath(&source.path).place(places) {
+        if let Some(location_name) = FilePath(&source.path).location_name(aliases) {
             for value in values.iter_mut().filter(|value| value.location.is_empty()) {
-                place.clone_into(&mut value.location);
+                location_name.clone_into(&mut value.location);
             }
         }
         all.values.extend(values);
@@ -89,7 +89,7 @@ fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
     times.values.statistics().into_iter().map(|statistic| {
         let nanos = SampledEstimate::without_variation(statistic.estimate);
         Observation {
-            location: times.of.place.clone().unwrap_or_default(),
+            location: times.of.location_name.clone().unwrap_or_default(),
             operation: times.of.operation.simulated().name(),
             metric: MetricName::Latency.name(),
             stat: statistic.name,
@@ -103,7 +103,7 @@ fn latencies(times: &Times) -> impl Iterator<Item = Observation> {
 ///
 /// # Errors
 /// An operation has no version; see [`visibility`].
-pub(crate) fn judged(history: &History) -> Result<Vec<Observation>, String> {
+pub(crate) fn checked(history: &History) -> Result<Vec<Observation>, String> {
     let mut values = Vec::new();
     for (location, reads) in visibility(history)? {
         let location = Some(location.as_str());

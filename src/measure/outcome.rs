@@ -112,7 +112,11 @@ impl OutcomeCounts {
             let estimate = share_estimate(share, Some(counts.total()));
             measured.observations.push(Observation {
                 operation: group.operation.simulated().name(),
-                ..Observation::for_reads(MetricName::ErrorRate, group.place.as_deref(), estimate)
+                ..Observation::for_reads(
+                    MetricName::ErrorRate,
+                    group.location_name.as_deref(),
+                    estimate,
+                )
             });
         }
     }

@@ -1,8 +1,8 @@
 //! What the reader of a format receives, and what it returns.
 
+use crate::aliases::FilePath;
 use crate::error::Defect;
 use crate::measured::{Measured, Purpose};
-use crate::places::FilePath;
 use crate::request_log::RequestLog;
 use crate::text::LineCount;
 

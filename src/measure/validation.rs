@@ -6,7 +6,7 @@ use edgelag_base::NamespaceIx;
 use edgelag_base::dist::PercentileKey;
 use edgelag_base::math::hypot;
 use edgelag_experiment::{CaseSummary, CaseTrials, FailureMetrics, per_trial};
-use edgelag_model::case::{Metric, MetricName, MetricUnit, OpLabel};
+use edgelag_model::case::{MetricDefinition, MetricName, MetricUnit, OpLabel};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, weighted_quantiles};
 
@@ -68,7 +68,7 @@ impl Validated {
         let tolerance = tolerance(&measured, &predicted);
         Validated {
             unit: measured.unit(),
-            verdict: judge(&measured.estimate, &predicted, tolerance),
+            verdict: check(&measured.estimate, &predicted, tolerance),
             measured,
             predicted,
         }
@@ -89,7 +89,7 @@ fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
 }
 
 /// Whether two estimates agree, if they may differ by `tolerance`.
-fn judge(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
+fn check(measured: &Estimate, predicted: &Estimate, tolerance: f64) -> Conformity {
     /// The width of a 99.9% interval over ten trials, in that of a 95% interval.
     const WIDENING: f64 = 2.1;
     /// Agreement means little if the margin exceeds both this many tolerances and the value.
@@ -166,7 +166,7 @@ fn kind_of(measured: &Observation) -> Option<OpKind> {
 }
 
 fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {
-    let metric = Metric::from_name(measured.metric)?.id;
+    let metric = MetricDefinition::from_name(measured.metric)?.id;
     let names = [measured.operation, measured.metric, &measured.stat];
 
     let row = summary.of_metric(metric).find(|row| {
@@ -187,7 +187,7 @@ fn by_construction(
     summary: &CaseSummary,
     measured: &Observation,
 ) -> Option<Estimate> {
-    let metric = Metric::from_name(measured.metric)?.id;
+    let metric = MetricDefinition::from_name(measured.metric)?.id;
     let value = match metric {
         MetricName::HitRatio if !outcome.case.namespaces[0].has_caches() => 0.0,
         MetricName::ErrorRate if summary.of_metric(metric).next().is_none() => 0.0,

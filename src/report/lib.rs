@@ -22,7 +22,7 @@ pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::Part;
 pub use summary::illustration::Illustrations;
 pub use summary::illustration::STORY;
-pub use summary::live_figures::live_figures;
+pub use summary::live_metrics::live_metrics;
 pub use summary::sample::sample_in_words;
 pub use summary::{Extent, Fact, Mark, RunSummary, Table, TableCell, TableColumn, TableRow};
 pub use text::format::with_unit;

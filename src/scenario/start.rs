@@ -281,7 +281,7 @@ fn queue_settling_time(case: &Case) -> Duration {
         let to_relax = (utilization < FULL_LOAD).then(|| service / (servers * slack * slack));
         let to_fill = station
             .queue
-            .map(|places| f64::from(places) * service / (servers * distance));
+            .map(|slots| f64::from(slots) * service / (servers * distance));
         if let Some(time) = to_relax.into_iter().chain(to_fill).reduce(f64::min) {
             longest = longest.max(time).max(service);
         }

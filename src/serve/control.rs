@@ -44,9 +44,10 @@ pub(crate) async fn respond<B>(
         }
         (&Method::GET, "edgelag/map") => {
             let first = &server.scenario.case.namespaces[0].name;
-            let place = server.central_place(Some(query.get("namespace").unwrap_or(first)))?;
+            let entry_point =
+                server.central_entry_point(Some(query.get("namespace").unwrap_or(first)))?;
             let key = query.get("key").unwrap_or_default().to_owned();
-            Ok(json(&server.store(request)?.map(place, key).await?))
+            Ok(json(&server.store(request)?.map(entry_point, key).await?))
         }
         (&Method::GET, "edgelag/why") => {
             let id = query.number("id")?.ok_or_else(|| missing("id"))?;

@@ -97,7 +97,7 @@ impl<'a> Context<'a> {
 
     /// Adds the answer to an operation to the fingerprint.
     #[inline]
-    pub(crate) fn count_answer(&mut self, rng_stream: RngStream, at: Time, version: Version) {
+    pub(crate) fn count_response(&mut self, rng_stream: RngStream, at: Time, version: Version) {
         let label = at.label() ^ u64::from(version.number()).rotate_right(20);
         let hash = rng_stream.substream(label).bits();
         // A sum does not depend on the order in which an execution finds the answers.

@@ -8,7 +8,7 @@ use edgelag_model::cache::Snapshot;
 use edgelag_model::replication::{Applied, Position, StrongRead};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::request_record::{HistoryIx, WriteTags};
 use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};
 
@@ -26,13 +26,13 @@ pub(crate) enum Effect {
     /// A replica attaches its position in the log to its response, for a session token.
     AttachPosition(OpId, Position),
     /// A location has the result of an operation.
-    Respond(OpId, Snapshot, AnswerSource),
+    Respond(OpId, Snapshot, ResponseSource),
     /// A probe has returned a version, or has failed.
     Probed(Probe, Option<Version>),
 
     // Work that a subsystem resumes after the consequences of its earlier effects.
     /// A cache serves a hit, after sending the refresh that it triggered.
-    ServeHit(CacheId, Waiter, Snapshot, AnswerSource),
+    ServeHit(CacheId, Waiter, Snapshot, ResponseSource),
     /// A cache passes the result of its fetch on to a fetch of the cache in front.
     Relay(CacheId, FetchId, Snapshot),
     /// A flow requests the next key of its current step.

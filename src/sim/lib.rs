@@ -55,7 +55,7 @@ pub use runs::{
     trace_key_alone, trace_key_until,
 };
 pub use session::history::{
-    BrokenFlow, ChangeVersions, History, Record, RecordState, Staleness, Status, WriteProgress,
+    ChangeVersions, FailedFlow, History, Record, RecordState, Staleness, Status, WriteProgress,
 };
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind};
 pub use trial::OnProgress;

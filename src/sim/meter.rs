@@ -10,7 +10,7 @@ use edgelag_model::workload::OpKind;
 use crate::counters::{CompletedRead, NamespaceTally, weighted};
 use crate::group::ReplicaGroup;
 use crate::group::commits::Oracle;
-use crate::oracle::{AnswerSource, CommitReader, Verdict};
+use crate::oracle::{CommitReader, ResponseSource, Verdict};
 use crate::requests::CheckedRead;
 use crate::trial::Trial;
 use crate::trial::value_sizes::ValueSizes;
@@ -27,7 +27,7 @@ pub(crate) struct Meter<'a> {
     /// For each location, whether its edge caches have a limited capacity. Empty if none has.
     bounded_edges: Vec<bool>,
     /// Whether to count the bytes of responses, because egress has a price.
-    counts_answer_bytes: bool,
+    counts_response_bytes: bool,
 }
 
 impl<'a> Meter<'a> {
@@ -41,7 +41,7 @@ impl<'a> Meter<'a> {
             commit_reader: None,
             needs_freed: false,
             bounded_edges: bounded_edges(trial.case, index),
-            counts_answer_bytes: price.is_some_and(|price| price.charges(CostItem::Egress)),
+            counts_response_bytes: price.is_some_and(|price| price.charges(CostItem::Egress)),
         }
     }
 
@@ -91,15 +91,15 @@ impl<'a> Meter<'a> {
         match &group.commits.oracle {
             Oracle::Live(ledger) => {
                 self.needs_freed |= ledger.needs_freed(key, version, invoked);
-                ledger.judge(key, version, invoked, at)
+                ledger.check(key, version, invoked, at)
             }
             Oracle::Merged(ledger) => {
-                ledger.judge(key, group.replicas.included(version), invoked, at)
+                ledger.check(key, group.replicas.included(version), invoked, at)
             }
             Oracle::Past(history) => self
                 .commit_reader
                 .get_or_insert_with(|| CommitReader::new(history.clone()))
-                .judge(key, version, invoked, at),
+                .check(key, version, invoked, at),
         }
     }
 
@@ -115,12 +115,15 @@ impl<'a> Meter<'a> {
         let verdict = self.verdict(group, key, read.snapshot.version, read.invoked, read.at);
 
         if read.measured {
-            self.count_answer(group, key, read);
+            self.count_response(group, key, read);
             // Behind local caches, the edge caches count their own requests.
             if self.spec.local.is_none() {
-                let is_hit = matches!(read.source, AnswerSource::Hit | AnswerSource::Revalidating);
+                let is_hit = matches!(
+                    read.source,
+                    ResponseSource::Hit | ResponseSource::Revalidating
+                );
                 self.count_bounded_edge_lookup(location, key, is_hit, read.weight);
-            } else if read.source == AnswerSource::Fetched {
+            } else if read.source == ResponseSource::Fetched {
                 self.tally.local_fetches += read.weight;
             }
         }
@@ -143,7 +146,7 @@ impl<'a> Meter<'a> {
 
     /// Counts what a measured read has returned: its siblings, its bytes, or "not found".
     #[inline(always)]
-    fn count_answer(&mut self, group: &ReplicaGroup, key: KeyId, read: &CheckedRead) {
+    fn count_response(&mut self, group: &ReplicaGroup, key: KeyId, read: &CheckedRead) {
         if matches!(group.commits.oracle, Oracle::Merged(_))
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
@@ -181,7 +184,7 @@ impl<'a> Meter<'a> {
     /// not counted.
     #[inline]
     fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
-        if self.counts_answer_bytes && !snapshot.is_not_found() {
+        if self.counts_response_bytes && !snapshot.is_not_found() {
             self.sizes.get(key).as_u64()
         } else {
             0
@@ -209,14 +212,14 @@ impl<'a> Meter<'a> {
         &mut self,
         location: LocationIx,
         key: KeyId,
-        answer: Snapshot,
+        response: Snapshot,
         is_from_leader: bool,
         weight: u64,
     ) {
         let routing = &mut self.tally.location(location).routing;
         routing.at_primary.count_times(is_from_leader, weight);
 
-        if answer.failure.is_some() || answer.version.is_absent() {
+        if response.failure.is_some() || response.version.is_absent() {
             return;
         }
 

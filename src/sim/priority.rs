@@ -12,7 +12,7 @@ pub(crate) const WRITE_BEGINS: Priority = Priority(1);
 /// Purges of caches. They come after write-throughs, whichever was sent first.
 pub(crate) const PURGE: Priority = Priority(2);
 /// Requests of reads to the replicas, and answers from the replicas or the upper tier.
-pub(crate) const READ_ANSWER: Priority = Priority(3);
+pub(crate) const READ_RESPONSE: Priority = Priority(3);
 /// Requests of reads to the upper tier, and answers from a location to its client.
 pub(crate) const READ_REQUEST: Priority = Priority(4);
 /// Reads that reach their location after an access delay.
@@ -23,7 +23,7 @@ pub(crate) const READ_BEGINS: Priority = Priority(6);
 pub(crate) const OBSERVER: Priority = Priority(7);
 
 /// The rank of the answer to a read. Answers come in the order of the numbers of their requests.
-pub(crate) const fn rank_of_answer(request: u32) -> EventRank {
+pub(crate) const fn rank_of_response(request: u32) -> EventRank {
     EventRank {
         number: request,
         part: 0,

@@ -13,7 +13,7 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::{CacheId, ProbedWriteId, RequestId};
 use crate::event_queue::Priority;
-use crate::oracle::{AnswerSource, Verdict};
+use crate::oracle::{ResponseSource, Verdict};
 use crate::priority;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::sample::Copies;
@@ -46,7 +46,7 @@ pub(crate) struct Operation {
 pub(crate) struct Response {
     pub(crate) operation: Operation,
     pub(crate) snapshot: Snapshot,
-    pub(crate) source: AnswerSource,
+    pub(crate) source: ResponseSource,
 }
 
 impl Response {
@@ -54,7 +54,7 @@ impl Response {
         Response {
             operation,
             snapshot: Snapshot::failed(failure, now),
-            source: AnswerSource::Fetched,
+            source: ResponseSource::Fetched,
         }
     }
 
@@ -195,7 +195,7 @@ pub(crate) struct CheckedRead {
     pub(crate) weight: u64,
     pub(crate) snapshot: Snapshot,
     /// How the answer was obtained.
-    pub(crate) source: AnswerSource,
+    pub(crate) source: ResponseSource,
     /// When the answer was received.
     pub(crate) at: Time,
 }

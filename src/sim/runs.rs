@@ -198,12 +198,12 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
         world
             .observers
             .as_ref()
-            .is_some_and(|observers| observers.answers().len() < reader_count)
+            .is_some_and(|observers| observers.responses().len() < reader_count)
     };
     while is_waiting(&world) && world.step() {}
     world
         .observers
-        .map_or_else(Vec::new, |observers| observers.answers().to_vec())
+        .map_or_else(Vec::new, |observers| observers.responses().to_vec())
 }
 
 /// Everything that happens to one key in a trial.

@@ -265,13 +265,13 @@ mod tests {
         let min_coverage = 0.95 - 3.0 * (0.95f64 * 0.05 / RUNS as f64).sqrt();
 
         for trials in [10, 40] {
-            for (share, truth) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
+            for (share, true_value) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
                 let mut covered = 0;
                 for run in 0..RUNS {
                     let mut rng = RngStream::for_trial(run, trials).rng();
                     let durations = (0..trials).map(|_| draw_duration(&mut rng));
                     let (low, high) = estimate_quantile(durations, share).interval.unwrap();
-                    covered += u64::from(low <= truth && truth <= high);
+                    covered += u64::from(low <= true_value && true_value <= high);
                 }
 
                 let coverage = covered as f64 / RUNS as f64;

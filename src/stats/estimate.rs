@@ -257,7 +257,7 @@ mod tests {
             .flat_map(|k| std::iter::repeat_n(5 * k, (1_000 / (k * k)) as usize))
             .collect();
         bursts.resize(10_000, 0);
-        let truth = bursts.iter().sum::<u64>() as f64 / (10_000 * OPERATIONS) as f64;
+        let true_value = bursts.iter().sum::<u64>() as f64 / (10_000 * OPERATIONS) as f64;
 
         let (mut of_means, mut of_shares, mut of_opposites) = (0, 0, 0);
         for run in 0..RUNS {
@@ -271,9 +271,9 @@ mod tests {
             let others: Vec<_> = hits.iter().map(|&(it, all)| (all - it, all)).collect();
             let ends = |estimate: Option<Estimate>| estimate.unwrap().interval.unwrap();
 
-            of_means += u32::from(ends(ratio(&sums)).1 < truth);
-            of_shares += u32::from(ends(share(&hits, u64::MAX)).1 < truth);
-            of_opposites += u32::from(ends(share(&others, u64::MAX)).0 > 1.0 - truth);
+            of_means += u32::from(ends(ratio(&sums)).1 < true_value);
+            of_shares += u32::from(ends(share(&hits, u64::MAX)).1 < true_value);
+            of_opposites += u32::from(ends(share(&others, u64::MAX)).0 > 1.0 - true_value);
         }
 
         let misses = [of_means, of_shares, of_opposites];

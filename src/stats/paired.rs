@@ -198,9 +198,12 @@ mod tests {
         assert_eq!(result.value, f64::INFINITY);
         assert_eq!(result.interval, Some((41.0, f64::INFINITY)));
 
-        let undecided = difference(&unobserved, &unobserved, MayDiffer);
-        assert_eq!(undecided.value, 0.0);
-        assert_eq!(undecided.interval, Some((f64::NEG_INFINITY, f64::INFINITY)));
+        let inconclusive = difference(&unobserved, &unobserved, MayDiffer);
+        assert_eq!(inconclusive.value, 0.0);
+        assert_eq!(
+            inconclusive.interval,
+            Some((f64::NEG_INFINITY, f64::INFINITY))
+        );
     }
 
     #[test]

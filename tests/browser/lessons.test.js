@@ -40,7 +40,7 @@ function contradictoryStores() {
     const version = Number(store.textContent);
     const look = [".outdated", ".current", ".pending"][1 + Math.sign(version - committed)];
     const name = version === 0 ? "the initial value" : `version ${version}`;
-    return store.matches(look) && store.closest(".place").ariaLabel.includes(name);
+    return store.matches(look) && store.closest(".pin").ariaLabel.includes(name);
   }
 
   const stores = [...document.querySelectorAll(".map .store")];
@@ -57,8 +57,8 @@ function valueText({ value, unit }) {
     .replace(" %", "%");
 }
 
-function answerText(figure) {
-  return collapseSpaces(`${figure.yes_or_no ?? ""} ${valueText(figure)} ${figure.label}`);
+function answerText(result) {
+  return collapseSpaces(`${result.yes_or_no ?? ""} ${valueText(result)} ${result.label}`);
 }
 
 class Student extends Tab {
@@ -75,25 +75,25 @@ class Student extends Tab {
     await this.page.locator("#lesson .control").nth(control).locator(`[value='${label}']`).click();
   }
 
-  async predictCorrectly({ prediction, figure, question }) {
+  async predictCorrectly({ prediction, result, question }) {
     if (prediction.choice) {
       const correct = prediction.choice.findIndex((option) => option.wrong_because === null);
       await this.first(`#prediction [value='${correct}']`).click();
     } else {
-      await this.typePrediction(figure.value);
+      await this.typePrediction(result.value);
     }
 
     // The end of the first run must neither clear the prediction nor give the answer away.
     await this.waitForRun();
     assertIncludes(await this.text("#lesson"), collapseSpaces(question));
-    assert.equal(await this.sees("#figure, #task-thresholds"), false);
+    assert.equal(await this.sees("#lesson-result, #task-thresholds"), false);
 
     await this.first("#prediction button").click();
     await this.first("#lesson.revealed").waitFor();
   }
 
-  async checkResult({ figure, chart }) {
-    assert.equal(await this.text("#figure"), answerText(figure));
+  async checkResult({ result, chart }) {
+    assert.equal(await this.text("#lesson-result"), answerText(result));
     assert.match(await this.text("#feedback"), /^Right/);
     assert.equal(await this.sees("#app"), false);
     assert.equal(await this.sees("[data-part=finding] svg"), chart !== null);
@@ -125,14 +125,14 @@ class Student extends Tab {
   }
 
   async solveTask(lesson) {
-    const { figure, controls } = lesson;
+    const { result, controls } = lesson;
     assert.equal(await this.text("#task-status"), "With the settings of the story");
     assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 
     // In lesson 1, the task and the question are about different metrics.
-    if (figure.reading !== "setting" && lessonNumber(lesson) !== 1) {
-      assert.equal(await this.text("#task-thresholds .value"), valueText(figure));
+    if (result.reading !== "setting" && lessonNumber(lesson) !== 1) {
+      assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
 
     for (const [index, { solution }] of controls.entries()) await this.choose(index, solution);
@@ -147,8 +147,8 @@ class Student extends Tab {
     }
 
     // The answer to the question still refers to the story's settings.
-    assert.equal(await this.text("#figure b"), figure.yes_or_no ?? valueText(figure));
-    assert.equal(await this.text("#figure"), answerText(figure));
+    assert.equal(await this.text("#lesson-result b"), result.yes_or_no ?? valueText(result));
+    assert.equal(await this.text("#lesson-result"), answerText(result));
   }
 
   async complete(lesson) {

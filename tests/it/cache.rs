@@ -7,27 +7,27 @@ use edgelag_test_support::caches::{FAILING_ORIGIN, twenty_keys};
 use crate::edgelag::Folder;
 
 #[test]
-fn the_answer_states_the_load_on_a_failing_origin() {
+fn the_summary_states_the_load_on_a_failing_origin() {
     let folder = Folder::empty().file("s.toml", FAILING_ORIGIN);
-    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+    let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(
-        answer.contains("Origin requests: 0.076/s → 18/s"),
-        "{answer}"
+        summary.contains("Origin requests: 0.076/s → 18/s"),
+        "{summary}"
     );
-    assert!(answer.contains("store returns errors"), "{answer}");
+    assert!(summary.contains("store returns errors"), "{summary}");
 }
 
 #[test]
 fn why_names_the_error() {
     let text = FAILING_ORIGIN.replace(r#", stale_if_error = "1h""#, "");
     let folder = Folder::empty().file("s.toml", &text);
-    let answer = folder.edgelag("why s.toml").run().stdout();
+    let summary = folder.edgelag("why s.toml").run().stdout();
 
-    let words: Vec<&str> = answer.split_whitespace().collect();
+    let words: Vec<&str> = summary.split_whitespace().collect();
     assert!(
         words.join(" ").contains("the store answered with an error"),
-        "{answer}"
+        "{summary}"
     );
 }
 
@@ -45,24 +45,24 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
     for store in ["IAD", "SIN"] {
         let text = FAILING_ORIGIN.replace(r#"["IAD"]"#, &format!("['{store}']"));
         let folder = Folder::empty().file("s.toml", format!("{text}{writer}"));
-        let answer = folder.edgelag("why s.toml").run().exits(0).stdout();
+        let summary = folder.edgelag("why s.toml").run().exits(0).stdout();
 
-        let words: Vec<&str> = answer.split_whitespace().collect();
+        let words: Vec<&str> = summary.split_whitespace().collect();
         assert!(
             words.join(" ").contains("because the refresh failed"),
-            "{answer}"
+            "{summary}"
         );
     }
 }
 
 #[test]
-fn the_answer_and_the_limits_see_the_ttl_that_was_set() {
+fn the_summary_and_the_limits_see_the_ttl_that_was_set() {
     let caches = "cache.edge = { ttl = '10min', ttl_capped = true }, \
                   cache.upper = { ttl = '30s', at = ['origin'] }, \
                   limits = { min_ttl = '60s', source = 'a manual' }";
     let folder = Folder::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
-    let answer = folder.edgelag("run s.toml").run().exits(0).stdout();
+    let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(answer.contains("edge cache (TTL 10 min"), "{answer}");
-    assert!(!answer.contains("edge TTL of 30s"), "{answer}");
+    assert!(summary.contains("edge cache (TTL 10 min"), "{summary}");
+    assert!(!summary.contains("edge TTL of 30s"), "{summary}");
 }

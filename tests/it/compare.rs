@@ -2,7 +2,7 @@
 //! comparisons.
 
 mod mistakes;
-mod one_answer;
+mod one_summary;
 mod systems;
 
 use indoc::{formatdoc, indoc};
@@ -427,10 +427,10 @@ fn files_are_compared_at_their_common_locations() {
     );
 
     let rows = comparison(&folder, "results/dynamo-quorum-vs-small");
-    let mut places: Vec<&str> = rows.iter().map(|row| row["location"].as_str()).collect();
-    places.sort_unstable();
-    places.dedup();
-    assert_eq!(places, ["*", "FRA", "SIN"]);
+    let mut locations: Vec<&str> = rows.iter().map(|row| row["location"].as_str()).collect();
+    locations.sort_unstable();
+    locations.dedup();
+    assert_eq!(locations, ["*", "FRA", "SIN"]);
 }
 
 /// Every read takes exactly one round trip, so each difference is significant. Only one of more
@@ -454,13 +454,13 @@ fn small_differences_are_left_to_the_table() {
         "network.rtt" = { constant = "FAR" }
     "#};
 
-    for (far, answer) in [
+    for (far, summary) in [
         ("104ms", "No clear difference in read latency"),
         ("106ms", "100 ms → 106 ms with far"),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
         let ran = folder.edgelag("run case.toml").run().exits(0);
-        assert!(ran.stdout().contains(answer), "{}", ran.stdout());
+        assert!(ran.stdout().contains(summary), "{}", ran.stdout());
     }
 }
 

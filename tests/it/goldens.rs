@@ -15,8 +15,8 @@ use sha2::{Digest, Sha256};
 use edgelag_test_support::pictures;
 use edgelag_test_support::repository::{assert_generated, root};
 
-use crate::answers::{assert_one_summary, stored_summary};
 use crate::edgelag::{Folder, Ran};
+use crate::summaries::{assert_one_summary, stored_summary};
 
 /// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
 #[track_caller]
@@ -39,7 +39,7 @@ fn assert_reproduced(scenario: &str) {
 
     let out = folder.at("out").display().to_string();
     let printed = ran.stdout().replace(&out, &format!("results/{scenario}"));
-    assert_generated(&format!("{published}/answer.txt"), &printed);
+    assert_generated(&format!("{published}/summary.txt"), &printed);
 
     let mut fingerprints = String::new();
     for name in folder.names("out") {
@@ -80,18 +80,18 @@ fn fingerprint(text: &str) -> String {
 
 /// JSON and Markdown have the published answer. A run prints one format, so each needs a run.
 #[track_caller]
-fn assert_formats_have_the_answer(scenario: &str) {
-    let published = root().join(format!("results/published/{scenario}/answer.txt"));
+fn assert_formats_have_the_summary(scenario: &str) {
+    let published = root().join(format!("results/published/{scenario}/summary.txt"));
     let published = fs::read_to_string(published).unwrap();
 
     let folder = Folder::empty();
     let json = run(scenario, "--format json", &folder).stdout();
-    let answer = stored_summary(&folder);
-    assert!(published.starts_with(&answer.to_text(&[])), "{published}");
-    let answer = answer.lines.clone();
+    let summary = stored_summary(&folder);
+    assert!(published.starts_with(&summary.to_text(&[])), "{published}");
+    let summary = summary.lines.clone();
 
     let json: Value = serde_json::from_str(&json).unwrap();
-    assert_eq!(json["summary"], Value::from(answer.clone()));
+    assert_eq!(json["summary"], Value::from(summary.clone()));
 
     let folder = Folder::empty();
     let markdown = run(scenario, "--format markdown", &folder).stdout();
@@ -102,30 +102,30 @@ fn assert_formats_have_the_answer(scenario: &str) {
         .map_while(|line| line.strip_prefix("- "))
         .map(|item| item.replace('\\', ""))
         .collect();
-    assert_eq!(first_list, answer);
+    assert_eq!(first_list, summary);
 }
 
 /// The two shortest published comparisons.
 #[test]
 #[ignore = "slow"]
 fn json_and_markdown_have_the_published_answer() {
-    assert_formats_have_the_answer("partition");
-    assert_formats_have_the_answer("trace-replay");
+    assert_formats_have_the_summary("partition");
+    assert_formats_have_the_summary("trace-replay");
 }
 
 /// All other published scenarios with several cases.
 #[test]
 #[ignore = "slow"]
 fn before_release_json_and_markdown_have_all_published_answers() {
-    assert_formats_have_the_answer("flash-crowd");
-    assert_formats_have_the_answer("policies-side-by-side");
-    assert_formats_have_the_answer("cost-of-ttl");
-    assert_formats_have_the_answer("edge-cache-ttl");
-    assert_formats_have_the_answer("outage-and-refill");
-    assert_formats_have_the_answer("quorum-n-r-w");
-    assert_formats_have_the_answer("capacity-plan");
-    assert_formats_have_the_answer("capacity-plan-cheapest");
-    assert_formats_have_the_answer("large-service");
+    assert_formats_have_the_summary("flash-crowd");
+    assert_formats_have_the_summary("policies-side-by-side");
+    assert_formats_have_the_summary("cost-of-ttl");
+    assert_formats_have_the_summary("edge-cache-ttl");
+    assert_formats_have_the_summary("outage-and-refill");
+    assert_formats_have_the_summary("quorum-n-r-w");
+    assert_formats_have_the_summary("capacity-plan");
+    assert_formats_have_the_summary("capacity-plan-cheapest");
+    assert_formats_have_the_summary("large-service");
 }
 
 #[test]

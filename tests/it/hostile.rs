@@ -45,9 +45,9 @@ fn no_command_writes_through_a_link() {
     let mut messages = Transcript::default();
     for name in WRITTEN {
         for command in ["report out", "why out -q", "run small.toml -q -o out"] {
-            let place = folder.at("out").join(name);
-            let _ = fs::remove_file(&place);
-            symlink("../mine.txt", &place).unwrap();
+            let path = folder.at("out").join(name);
+            let _ = fs::remove_file(&path);
+            symlink("../mine.txt", &path).unwrap();
 
             // A link is no result of edgelag, so only `--force` gets as far as writing.
             let ran = folder.edgelag(command).arg("--force").run();
@@ -59,7 +59,7 @@ fn no_command_writes_through_a_link() {
 
             if name == ".edgelag.lock" {
                 ran.exits(4).add_stderr_to(&mut messages, command);
-                fs::remove_file(&place).unwrap();
+                fs::remove_file(&path).unwrap();
             } else {
                 ran.exits(0);
             }
@@ -152,7 +152,7 @@ fn the_page_takes_no_markup_from_a_manifest() {
 #[ignore = "slow"]
 fn a_manifest_that_is_a_link_or_too_large_is_refused() {
     let folder = results();
-    let place = folder.at("out/run.json");
+    let path = folder.at("out/run.json");
     let mut messages = Transcript::default();
     let mut refused = |case: &str| {
         for command in ["report out", "why out -q"] {
@@ -165,13 +165,13 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
         }
     };
 
-    fs::File::create(&place)
+    fs::File::create(&path)
         .unwrap()
         .set_len((256 << 20) + 1)
         .unwrap();
     refused("a large manifest");
-    fs::remove_file(&place).unwrap();
-    symlink("/dev/zero", &place).unwrap();
+    fs::remove_file(&path).unwrap();
+    symlink("/dev/zero", &path).unwrap();
     refused("a link as manifest");
     messages.assert_eq(stored(
         "hostile/a_manifest_that_is_a_link_or_too_large_is_refused",

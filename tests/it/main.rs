@@ -16,8 +16,6 @@
 /// Runs the command in a temporary folder.
 mod edgelag;
 
-/// The answer with which a command begins.
-mod answers;
 /// Faults that strike each location in turn.
 mod any_of;
 /// What `run` and `why` say about caches.
@@ -48,12 +46,12 @@ mod hostile;
 mod lessons;
 /// The public interface of the library.
 mod library;
+/// Cities in scenarios and results.
+mod locations;
 /// Settings and commands that are refused if replicas merge writes.
 mod merging;
 /// Policies that a program defines.
 mod own_policy;
-/// Cities in scenarios and results.
-mod places;
 /// The playground's server.
 mod playground;
 /// Runs and cards of presets.
@@ -76,6 +74,8 @@ mod sizing;
 mod solve;
 /// Causes, stories and fixes of stale reads in replicated stores.
 mod stores;
+/// The answer with which a command begins.
+mod summaries;
 /// Sweeps: stored trials, shares and resuming.
 mod sweep;
 /// The value `"off"`.

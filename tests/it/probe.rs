@@ -50,21 +50,21 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
         &case,
         &history,
         WriteEnd::Commit,
-        HistoryColumns::Judged,
+        HistoryColumns::Checked,
     )
     .expect("memory can be written");
 
     let operations = parse(&csv);
-    let judged = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
-    assert_eq!(judged.len(), 2);
+    let checked = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
+    assert_eq!(checked.len(), 2);
 
-    for (location, judged) in judged {
+    for (location, checked) in checked {
         let clients = format!("users/{location}/");
         let mut reads = 0;
         let mut stale = 0;
-        for (place, op) in operations.iter().enumerate() {
+        for (position, op) in operations.iter().enumerate() {
             if !op.writes && op.client.starts_with(&clients) {
-                let (behind, _) = missed(&operations, place);
+                let (behind, _) = missed(&operations, position);
                 reads += 1;
                 stale += u32::from(behind > 0);
             }
@@ -72,7 +72,7 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
 
         assert!(stale > 10, "{stale}");
         let expected = f64::from(stale) / f64::from(reads);
-        assert_eq!(judged.stale().unwrap().value, expected, "{location}");
+        assert_eq!(checked.stale().unwrap().value, expected, "{location}");
     }
 }
 

@@ -96,9 +96,9 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
 }
 
 #[test]
-fn the_answer_begins_with_the_writes_that_a_wrong_clock_discards() {
-    let answer = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
-    assert_says(&answer, "Summary Lost writes: 12% (clock skew)");
+fn the_summary_begins_with_the_writes_that_a_wrong_clock_discards() {
+    let summary = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
+    assert_says(&summary, "Summary Lost writes: 12% (clock skew)");
 }
 
 /// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.
@@ -500,6 +500,13 @@ fn the_fix_for_a_split_brain_is_to_fence() {
 /// The rows of a history. Writes end with the answer to their client or with their commit.
 fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
-    write_history(&mut bytes, case, history, write_end, HistoryColumns::Judged).unwrap();
+    write_history(
+        &mut bytes,
+        case,
+        history,
+        write_end,
+        HistoryColumns::Checked,
+    )
+    .unwrap();
     exported_history::parse(&bytes)
 }

@@ -34,7 +34,7 @@ fn assert_narrow(text: &str) {
 
 /// A single run: how stale, why, how slow; then the metrics, one in each line.
 #[test]
-fn the_answer_comes_first() {
+fn the_summary_comes_first() {
     let folder = Folder::with_small();
     let text = folder.edgelag("run small.toml").run().exits(0).stdout();
     assert_text(&text, stored("terminal/run"));

@@ -123,12 +123,12 @@ fn thousands_of_client_populations_are_checked_quickly() {
 fn many_unknown_locations_are_reported_quickly() {
     let mut clients = String::new();
     for client in 0..40 {
-        let places: Vec<String> = (0..1900)
-            .map(|place| format!("zz{}", client * 10_000 + place))
+        let locations: Vec<String> = (0..1900)
+            .map(|location| format!("zz{}", client * 10_000 + location))
             .collect();
         clients += &formatdoc! {r#"
             [client.c{client}]
-            at = {places:?}
+            at = {locations:?}
             per_location = true
             namespace = "kv"
             arrivals.poisson = "1/s"

@@ -4,7 +4,7 @@ use indoc::indoc;
 use snapbox::str;
 
 use edgelag_measure::{
-    Conformity, MeasurementFile, Observation, Places, Purpose, Validated, observations,
+    Conformity, LocationAliases, MeasurementFile, Observation, Purpose, Validated, observations,
 };
 use edgelag_stats::Estimate;
 use edgelag_test_support::measurement_files::{HISTORY_COLUMNS, STALE_HISTORY};
@@ -62,11 +62,11 @@ fn as_modeled(round_trip: f64, share: f64) -> f64 {
 /// A table with the percentiles of a distribution for both locations.
 fn table(distribution: Distribution, count: u32) -> String {
     let header = SHARES.map(|(name, _)| format!(",{name}_ms")).concat();
-    let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(place, round_trip)| {
+    let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(location, round_trip)| {
         let values = SHARES
             .map(|(_, share)| format!(",{:.2}", distribution(round_trip, share)))
             .concat();
-        format!("{place},read,{count}{values}\n")
+        format!("{location},read,{count}{values}\n")
     });
     format!("location,operation,count{header}\n{}", rows.concat())
 }
@@ -80,7 +80,9 @@ fn validated(measured: &str) -> Ran {
 
 fn observed(table: &str) -> Vec<Observation> {
     let file = MeasurementFile::read("a.csv", table.as_bytes(), Purpose::Validation).unwrap();
-    observations(vec![file], &Places::new()).unwrap().values
+    observations(vec![file], &LocationAliases::new())
+        .unwrap()
+        .values
 }
 
 /// The worst measurements are the ones that are written like this.
@@ -589,7 +591,7 @@ fn failed_requests_contradict_a_scenario_without_faults() {
 
 /// A short simulation cannot bound p99.9, but the median alone must not make it fit.
 #[test]
-fn a_far_percentile_that_is_undecided_is_no_fit() {
+fn a_far_percentile_that_is_inconclusive_is_no_fit() {
     let row = "location,operation,count,p50_ms,p99.9_ms\nSIN,read,9000000,86.9,9000\n";
     let folder = Folder::empty().file("s.toml", SCENARIO).file("m.csv", row);
     let ran = folder
@@ -603,7 +605,7 @@ fn a_far_percentile_that_is_undecided_is_no_fit() {
 
 /// Otherwise the file would be compared with all locations together, without a word.
 #[test]
-fn a_place_that_names_nothing_gets_a_note() {
+fn a_location_that_names_nothing_gets_a_note() {
     let ran = Folder::empty()
         .file("s.toml", SCENARIO)
         .file("far.csv", "operation,count,p50_ms\nread,9000,86.9\n")

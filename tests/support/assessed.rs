@@ -1,7 +1,7 @@
 //! Runs scenarios through the library, up to the checks of their thresholds.
 
-use edgelag_experiment::{self as experiment, Assessment, Check, FigureValue, Results};
-use edgelag_model::case::Figure;
+use edgelag_experiment::{self as experiment, Assessment, Check, MetricValue, Results};
+use edgelag_model::case::Metric;
 use edgelag_sim::Execution;
 
 use crate::fixtures::thresholds::requiring;
@@ -27,14 +27,14 @@ pub fn check(threshold: &str, text: &str) -> Check {
 
 /// The first check about this figure.
 #[track_caller]
-pub fn check_of(assessment: &Assessment, figure: Figure) -> &Check {
+pub fn check_of(assessment: &Assessment, metric: Metric) -> &Check {
     let mut checks = assessment.checks.iter();
     checks
-        .find(|check| check.threshold.selection.figure == figure)
+        .find(|check| check.threshold.selection.metric == metric)
         .unwrap()
 }
 
 #[track_caller]
-pub fn value_of(check: &Check) -> &FigureValue {
+pub fn value_of(check: &Check) -> &MetricValue {
     check.value.as_ref().unwrap()
 }

@@ -21,10 +21,10 @@ pub struct Op {
 pub struct Reported {
     pub missed_versions: String,
     pub overdue_nanos: String,
-    pub broken: BTreeSet<String>,
+    pub violated: BTreeSet<String>,
 }
 
-/// Reads an export with `--judged`. Omits operations without effect.
+/// Reads an export with `--verdicts`. Omits operations without effect.
 pub fn parse(csv: &[u8]) -> Vec<Op> {
     let text = std::str::from_utf8(csv).expect("it is UTF-8");
     let mut lines = text.lines();
@@ -48,7 +48,7 @@ fn op(line: &str) -> Option<Op> {
         version,
         behind,
         overdue,
-        broken,
+        violated,
     ] = cells[..]
     else {
         panic!("{line}")
@@ -61,7 +61,7 @@ fn op(line: &str) -> Option<Op> {
         _ => panic!("{line}"),
     }
 
-    let broken = broken
+    let violated = violated
         .split(' ')
         .filter(|name| !name.is_empty())
         .map(str::to_owned)
@@ -78,7 +78,7 @@ fn op(line: &str) -> Option<Op> {
         reported: Reported {
             missed_versions: behind.to_owned(),
             overdue_nanos: overdue.to_owned(),
-            broken,
+            violated,
         },
     })
 }
@@ -96,9 +96,9 @@ pub fn missed(ops: &[Op], at: usize) -> (u64, u64) {
     let read = &ops[at];
     let mut count = 0;
     let mut overdue = 0;
-    for (place, op) in ops.iter().enumerate() {
+    for (position, op) in ops.iter().enumerate() {
         let is_newer = op.writes && op.key == read.key && op.version > read.version;
-        if is_newer && op.end <= read.start && !before(ops, at, place) {
+        if is_newer && op.end <= read.start && !before(ops, at, position) {
             count += 1;
             overdue = overdue.max(read.start - op.end);
         }
@@ -108,14 +108,14 @@ pub fn missed(ops: &[Op], at: usize) -> (u64, u64) {
 
 /// Whether one operation of a client had completed when another one began.
 fn before(ops: &[Op], first: usize, second: usize) -> bool {
-    let order = |place: usize| (ops[place].start, ops[place].end, place);
+    let order = |position: usize| (ops[position].start, ops[position].end, position);
     ops[first].client == ops[second].client
         && ops[first].end <= ops[second].start
         && order(first) < order(second)
 }
 
 /// The guarantees that each operation violated.
-pub fn broken(ops: &[Op]) -> Vec<BTreeSet<String>> {
+pub fn violated(ops: &[Op]) -> Vec<BTreeSet<String>> {
     let sessions = Sessions::new(ops);
     (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
 }
@@ -131,10 +131,10 @@ impl<'h> Sessions<'h> {
     fn new(ops: &'h [Op]) -> Sessions<'h> {
         let mut by_client: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         let mut writes = BTreeMap::new();
-        for (place, op) in ops.iter().enumerate() {
-            by_client.entry(&op.client).or_default().push(place);
+        for (position, op) in ops.iter().enumerate() {
+            by_client.entry(&op.client).or_default().push(position);
             if op.writes {
-                writes.insert((op.key.as_str(), op.version), place);
+                writes.insert((op.key.as_str(), op.version), position);
             }
         }
         Sessions {
@@ -148,8 +148,8 @@ impl<'h> Sessions<'h> {
     fn earlier(&self, at: usize) -> impl Iterator<Item = &Op> {
         self.by_client[self.ops[at].client.as_str()]
             .iter()
-            .filter(move |&&place| before(self.ops, place, at))
-            .map(|&place| &self.ops[place])
+            .filter(move |&&position| before(self.ops, position, at))
+            .map(|&position| &self.ops[position])
     }
 
     /// Those earlier operations that had a newer version of the key of `than`.
@@ -160,7 +160,7 @@ impl<'h> Sessions<'h> {
 
     fn broken_by(&self, at: usize) -> BTreeSet<String> {
         let op = &self.ops[at];
-        let mut broken = BTreeSet::new();
+        let mut violated = BTreeSet::new();
         for newer in self.earlier_and_newer(at, op) {
             let guarantee = match (newer.writes, op.writes) {
                 (true, true) => "monotonic_writes",
@@ -168,10 +168,10 @@ impl<'h> Sessions<'h> {
                 (true, false) => "read_your_writes",
                 (false, false) => "monotonic_reads",
             };
-            broken.insert(guarantee.to_owned());
+            violated.insert(guarantee.to_owned());
         }
         if op.writes {
-            return broken;
+            return violated;
         }
 
         // A client that has seen the write of another one must also see what preceded that write.
@@ -188,10 +188,10 @@ impl<'h> Sessions<'h> {
                 } else {
                     "writes_follow_reads"
                 };
-                broken.insert(guarantee.to_owned());
+                violated.insert(guarantee.to_owned());
             }
         }
-        broken
+        violated
     }
 }
 
@@ -253,8 +253,8 @@ fn is_key_linearizable(ops: &[&Op]) -> bool {
     }
 
     let zones: Vec<Zone> = zones.into_values().collect();
-    for (place, zone) in zones.iter().enumerate() {
-        if zones[..place]
+    for (position, zone) in zones.iter().enumerate() {
+        if zones[..position]
             .iter()
             .any(|other| zone.conflicts_with(other))
         {

@@ -3,7 +3,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
-use edgelag_model::case::{Case, Measure, Metric, MetricName, Stat};
+use edgelag_model::case::{Case, Measure, MetricDefinition, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_sim::counters::{NamespaceTally, Observations, StationTally};
@@ -136,7 +136,7 @@ pub fn all_rows(outcomes: &[CaseTrials]) -> Vec<Row> {
 /// The metric with this name. Fails the test if there is none.
 #[track_caller]
 pub fn metric_named(name: &str) -> MetricName {
-    let Some(metric) = Metric::from_name(name) else {
+    let Some(metric) = MetricDefinition::from_name(name) else {
         panic!("there is no metric `{name}`");
     };
     metric.id
@@ -223,7 +223,7 @@ impl Finding {
     }
 
     pub fn read(&self, metric: &str, stat: &str) -> Estimate {
-        self.figure("read", metric, stat)
+        self.metric("read", metric, stat)
     }
 
     /// Asserts that a statistic of the reads [`agrees`] with its expected value.
@@ -237,12 +237,12 @@ impl Finding {
     }
 
     pub fn write(&self, metric: &str, stat: &str) -> Estimate {
-        self.figure("write", metric, stat)
+        self.metric("write", metric, stat)
     }
 
     /// The share of these operations that succeeded.
     pub fn availability(&self, op: &str) -> Estimate {
-        complement(self.figure(op, "error_rate", "rate"))
+        complement(self.metric(op, "error_rate", "rate"))
     }
 
     /// The share of flows that missed their own write. Only one client may have such flows.
@@ -256,7 +256,7 @@ impl Finding {
         row.estimate
     }
 
-    pub fn figure(&self, op: &str, metric: &str, stat: &str) -> Estimate {
+    pub fn metric(&self, op: &str, metric: &str, stat: &str) -> Estimate {
         self.summary
             .get(&self.label, &self.curves.scope(), measure(op, metric, stat))
             .unwrap_or_else(|| panic!("no row {op} {metric} {stat}"))
@@ -380,13 +380,13 @@ impl Finding {
 
 /// Number of reads and of stale reads, including the reads of updates.
 pub fn count_stale(tally: &NamespaceTally) -> (u64, u64) {
-    let [read, update] = [OpKind::Read, OpKind::Update].map(|kind| tally.all.op(kind).judged);
+    let [read, update] = [OpKind::Read, OpKind::Update].map(|kind| tally.all.op(kind).checked);
     (read.reads + update.reads, read.stale + update.stale)
 }
 
 /// Number of judged reads.
 pub fn reads(tally: &NamespaceTally) -> u64 {
-    tally.all.op(OpKind::Read).judged.reads
+    tally.all.op(OpKind::Read).checked.reads
 }
 
 /// A point of a curve over integers; the last one beyond its end.

@@ -62,7 +62,7 @@ fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
 
     let fitted = published.all().filter(|figure| figure.fitted).count();
     let mut text = format!(
-        "Figures that test the preset: {} of {total}.",
+        "CaseMetrics that test the preset: {} of {total}.",
         total - fitted
     );
     if fitted > 0 {
@@ -199,7 +199,7 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
         return [label, published, "no data".to_owned(), String::new()];
     };
 
-    let measure = threshold.selection.figure.main_measure();
+    let measure = threshold.selection.metric.main_measure();
     let published = Estimate::without_interval(threshold.limit, 1, 1);
     let measured = row.estimate;
     [

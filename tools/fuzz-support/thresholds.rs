@@ -3,7 +3,7 @@
 use rand::RngExt;
 
 use edgelag_base::Rng;
-use edgelag_model::case::{Figure, METRICS};
+use edgelag_model::case::{METRICS, Metric};
 
 use crate::random::one_of;
 
@@ -21,7 +21,7 @@ pub(crate) fn threshold(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = labels(rng);
     let name = if rng.random_bool(0.5) {
-        one_of(&Figure::all().collect::<Vec<_>>(), rng).name()
+        one_of(&Metric::all().collect::<Vec<_>>(), rng).name()
     } else {
         metric.name.to_owned()
     };

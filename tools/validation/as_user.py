@@ -3,7 +3,7 @@
 
     tools/validation/as_user.py redis-replica postgres nginx-ttl
 
-The stores are those of the arrangements, at two locations with a round trip of about 200 ms. Of the
+The stores are those of the setups, at two locations with a round trip of about 200 ms. Of the
 scenario, only the policy and the time of the commands are written by hand. The exit code is 0 if
 all shares of stale reads agree.
 """
@@ -22,7 +22,7 @@ from collections.abc import Callable
 
 from testbed import clock, http
 from testbed.processes import Processes
-from validate import HERE, load_arrangement
+from validate import HERE, load_setup
 
 POSTGRES = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
 PINGS = 100
@@ -150,7 +150,7 @@ async def nginx(stores, folder):
 
 
 class Store(typing.NamedTuple):
-    namespace: str  # as its arrangement names it
+    namespace: str  # as its setup names it
     policy: str  # what the user writes by hand
     prepare: Callable
 
@@ -228,7 +228,7 @@ def agrees(name, options):
 
         print(name)
         with Processes(path) as processes:
-            stores = load_arrangement(name)(tomllib.loads(scenario), processes)
+            stores = load_setup(name)(tomllib.loads(scenario), processes)
             stale_reads = clock.run(act_as_user(stores, folder, options))
     return stale_reads["verdict"] == "pass"
 

@@ -3,7 +3,7 @@
 
     tools/validation/validate.py redis-replica
 
-README.md explains the method, and how to add an arrangement.
+README.md explains the method, and how to add a setup.
 """
 
 import argparse
@@ -12,18 +12,18 @@ import pathlib
 import sys
 
 from testbed import clock, prediction, report, scenarios
-from testbed.arrangement import Arrangement
 from testbed.estimates import GROUPS
 from testbed.flows import has_flows
 from testbed.measurement import Series, measure
 from testbed.priority import precise_timers
 from testbed.processes import MissingProgram, Processes
+from testbed.setup import Setup
 
 HERE = pathlib.Path(__file__).resolve().parent
-ARRANGEMENTS = HERE / "arrangements"
-# Arrangements and their durations in seconds for a short check.
+SETUPS = HERE / "setups"
+# Setups and their durations in seconds for a short check.
 SHORT = {"redis-replica": 20, "nginx-ttl": 40}
-# Arrangements that are measured several times, each time with new programs: a run has only one
+# Setups that are measured several times, each time with new programs: a run has only one
 # fault, and what happens in it is random.
 RUNS = {
     "etcd-five-killed": 30,
@@ -31,12 +31,12 @@ RUNS = {
     "redis-sentinel": 10,
     "redis-sentinel-fenced": 10,
 }
-# Arrangements whose hit ratio and requests to the origin are compared too.
+# Setups whose hit ratio and requests to the origin are compared too.
 WITH_TRAFFIC = {"caffeine-refresh", "caffeine-sliding", "nginx-origin-errors"}
 
 
 class Refused(Exception):
-    """The options do not fit the arrangement."""
+    """The options do not fit the setup."""
 
 
 def main():
@@ -49,26 +49,26 @@ def main():
     if options.short:
         agree = [agrees_briefly(name, options, duration) for name, duration in SHORT.items()]
     else:
-        chosen = names() if options.all else options.arrangement
+        chosen = names() if options.all else options.setup
         agree = [validate(name, options, options.seconds).agrees for name in chosen]
     return 0 if all(agree) else 1
 
 
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("arrangement", nargs="*", help="arrangements to validate")
-    parser.add_argument("--all", action="store_true", help="validate all arrangements")
+    parser.add_argument("setup", nargs="*", help="setups to validate")
+    parser.add_argument("--all", action="store_true", help="validate all setups")
     parser.add_argument(
-        "--short", action="store_true", help="validate two arrangements in about a minute"
+        "--short", action="store_true", help="validate two setups in about a minute"
     )
-    parser.add_argument("--list", action="store_true", help="list the arrangements")
+    parser.add_argument("--list", action="store_true", help="list the setups")
     parser.add_argument(
         "--seconds",
         type=float,
         help="duration of the measurement [default: that of the scenario]",
     )
     parser.add_argument(
-        "--out", type=pathlib.Path, help="write tables to a folder per arrangement in OUT"
+        "--out", type=pathlib.Path, help="write tables to a folder per setup in OUT"
     )
     parser.add_argument(
         "--edgelag",
@@ -78,38 +78,38 @@ def parse_options():
 
     options = parser.parse_args()
 
-    if not (options.arrangement or options.all or options.short or options.list):
-        parser.error("name an arrangement, or use --all, --short or --list")
-    if unknown := set(options.arrangement) - set(names()):
-        parser.error(f"unknown arrangement: {', '.join(unknown)}; --list shows all")
+    if not (options.setup or options.all or options.short or options.list):
+        parser.error("name a setup, or use --all, --short or --list")
+    if unknown := set(options.setup) - set(names()):
+        parser.error(f"unknown setup: {', '.join(unknown)}; --list shows all")
     return options
 
 
 def names():
-    return sorted(path.stem for path in ARRANGEMENTS.glob("*.toml"))
+    return sorted(path.stem for path in SETUPS.glob("*.toml"))
 
 
 def scenario_path(name):
-    return ARRANGEMENTS / f"{name}.toml"
+    return SETUPS / f"{name}.toml"
 
 
 def load_scenario(name):
     return scenarios.load(scenario_path(name))
 
 
-def load_arrangement(name):
-    """The subclass of `Arrangement` in NAME.py. Variants such as `NAME-cut` can omit their file."""
-    while not (ARRANGEMENTS / f"{name}.py").exists() and "-" in name:
+def load_setup(name):
+    """The subclass of `Setup` in NAME.py. Variants such as `NAME-cut` can omit their file."""
+    while not (SETUPS / f"{name}.py").exists() and "-" in name:
         name = name.rpartition("-")[0]
 
-    spec = importlib.util.spec_from_file_location(name, ARRANGEMENTS / f"{name}.py")
+    spec = importlib.util.spec_from_file_location(name, SETUPS / f"{name}.py")
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
 
     for item in vars(module).values():
-        if isinstance(item, type) and issubclass(item, Arrangement) and item.__module__ == name:
+        if isinstance(item, type) and issubclass(item, Setup) and item.__module__ == name:
             return item
-    raise Refused(f"{name}.py has no subclass of Arrangement")
+    raise Refused(f"{name}.py has no subclass of Setup")
 
 
 def agrees_briefly(name, options, duration):
@@ -129,7 +129,7 @@ def agrees_briefly(name, options, duration):
 
 
 def validate(name, options, duration=None, confidence=0.99, seed=1):
-    """Measures and predicts one arrangement, by default for its duration. Returns the report."""
+    """Measures and predicts one setup, by default for its duration. Returns the report."""
     scenario = load_scenario(name)
     if duration and "fault" in scenario:
         raise Refused(f"{name} has faults at fixed times, so it needs its whole duration")
@@ -149,14 +149,14 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
 
 
 def measure_once(name, duration, seed):
-    """Starts the programs of an arrangement, measures one run, and ends them."""
+    """Starts the programs of a setup, measures one run, and ends them."""
     with Processes(scenario_path(name), seed) as processes:
-        arrangement = load_arrangement(name)(load_scenario(name), processes)
-        return clock.run(measure(arrangement, duration))
+        setup = load_setup(name)(load_scenario(name), processes)
+        return clock.run(measure(setup, duration))
 
 
 def compare(name, measured, edgelag, confidence):
-    """Predicts an arrangement with its measured service times, and returns the report."""
+    """Predicts a setup with its measured service times, and returns the report."""
     scenario = load_scenario(name)
     path = scenario_path(name)
     settings = {**measured.runs[0].services, "duration": f"{measured.duration}s"}

@@ -37,7 +37,7 @@ pub struct ExportArgs {
     /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by
     /// edgelag
     #[arg(long)]
-    pub(crate) judged: bool,
+    pub(crate) verdicts: bool,
 }
 
 /// Selects one trial of a scenario.

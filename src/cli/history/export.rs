@@ -21,8 +21,8 @@ pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
         WriteEndArg::Return => WriteEnd::Return,
         WriteEndArg::Commit => WriteEnd::Commit,
     };
-    let columns = if args.judged {
-        HistoryColumns::Judged
+    let columns = if args.verdicts {
+        HistoryColumns::Checked
     } else {
         HistoryColumns::Observed
     };

@@ -1,7 +1,7 @@
 //! `edgelag list`: what is built in.
 
+mod locations;
 mod metrics;
-mod places;
 mod presets;
 mod prices;
 
@@ -14,7 +14,7 @@ pub(crate) fn list(command: &ListCommand) -> Result<(), CliError> {
         ListCommand::Presets { name: Some(name) } => presets::show(name),
         ListCommand::Prices { name: None } => prices::list(),
         ListCommand::Prices { name: Some(name) } => prices::show(name),
-        ListCommand::Locations { filter } => places::list(filter.as_deref()),
+        ListCommand::Locations { filter } => locations::list(filter.as_deref()),
         ListCommand::Metrics => metrics::list(),
     }
 }

@@ -50,8 +50,8 @@ pub(super) fn request(
         let requested = missing.len();
         send_trials(&missing)?;
 
-        while let Some(answer) = read_answer()? {
-            for (trial, entry) in trials_in(index, &answer)? {
+        while let Some(response) = read_response()? {
+            for (trial, entry) in trials_in(index, &response)? {
                 if missing.remove(&trial) {
                     save(trial, &entry);
                     on_progress(1.0);
@@ -84,15 +84,15 @@ fn send_trials(trials: &BTreeSet<TrialId>) -> io::Result<()> {
 }
 
 /// The next output of a worker; `None` at the end of the round or of the input.
-fn read_answer() -> io::Result<Option<Vec<u8>>> {
+fn read_response() -> io::Result<Option<Vec<u8>>> {
     let mut line = String::new();
     stdin().lock().take(MAX_LINE_BYTES).read_line(&mut line)?;
     let length = line.trim().parse().unwrap_or(0);
 
-    let mut answer = Vec::new();
-    stdin().take(length).read_to_end(&mut answer)?;
-    if answer.is_empty() {
+    let mut response = Vec::new();
+    stdin().take(length).read_to_end(&mut response)?;
+    if response.is_empty() {
         return Ok(None);
     }
-    Ok(Some(answer))
+    Ok(Some(response))
 }

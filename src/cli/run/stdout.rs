@@ -8,7 +8,7 @@ use edgelag_experiment::Status;
 use edgelag_report::{Bundle, Extent, Fact, PAGE};
 
 use crate::args::{OutputArgs, ResultFormat};
-use crate::failure::{CliError, FAILED, UNDECIDED};
+use crate::failure::{CliError, FAILED, INCONCLUSIVE};
 use crate::output::{display_path, print_document, print_json, print_message};
 
 /// The answer of a run in the requested format.
@@ -70,7 +70,7 @@ impl Printout {
         Ok(match self.outcome {
             None | Some(Status::Pass) => ExitCode::SUCCESS,
             Some(Status::Fail) => ExitCode::from(FAILED),
-            Some(Status::Inconclusive) => ExitCode::from(UNDECIDED),
+            Some(Status::Inconclusive) => ExitCode::from(INCONCLUSIVE),
         })
     }
 }

@@ -37,7 +37,7 @@ pub struct Loaded {
 impl Loaded {
     /// Prints the notes of the scenario, and the warnings that an answer would not repeat.
     fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
-        let warnings = scenario.warnings_besides_answer();
+        let warnings = scenario.warnings_besides_summary();
         for warning in &warnings {
             print_message(&format!("warning: {warning}"));
         }
@@ -290,7 +290,7 @@ pub fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
 pub(crate) fn check_traces_of(case: &Case) -> Result<(), CliError> {
     for population in &case.populations {
         if let Some(trace) = &population.trace
-            && let Some(reason) = trace.broken_reason()
+            && let Some(reason) = trace.read_error()
         {
             let action = format!("replaying {}", escape(&trace.file));
             return Err(CliError::io(action, &std::io::Error::other(reason)));

@@ -130,12 +130,12 @@ mod tests {
             assert_eq!(parse(&wrapped), parse(preset.text), "{}", preset.name);
             for line in wrapped.lines().filter(|line| display_width(line) > 80) {
                 let is_comment = line.starts_with('#');
-                let cannot_break = if is_comment {
+                let cannot_fail = if is_comment {
                     line.contains('/')
                 } else {
                     line.contains(['{', '"'])
                 };
-                assert!(cannot_break, "{}: {line}", preset.name);
+                assert!(cannot_fail, "{}: {line}", preset.name);
             }
         }
     }

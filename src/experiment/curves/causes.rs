@@ -33,7 +33,7 @@ struct Counts<'a> {
 pub(super) fn everywhere(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
     let trials = per_trial(tallies, |tally| Counts {
         by_cause: &tally.causes,
-        all: tally.op(OpKind::Read).judged.reads,
+        all: tally.op(OpKind::Read).checked.reads,
     });
     Cause::ALL
         .into_iter()

@@ -29,7 +29,7 @@ pub(super) fn overdue_everywhere(
     for GridPoint { nanos, by_trial } in by_age {
         let mut counts = Vec::with_capacity(tallies.len());
         for (tally, stale) in zip(tallies, by_trial) {
-            let reads = judged_reads(&tally.all);
+            let reads = checked_reads(&tally.all);
             let older = stale.of - stale.hits;
             counts.push((reads - older, reads));
         }
@@ -44,7 +44,7 @@ pub(super) fn overdue_of_location(
     sample: &EffectiveSample,
 ) -> Vec<CurvePoint> {
     let fresh = per_trial(tallies, |tally| {
-        let reads = judged_reads(tally);
+        let reads = checked_reads(tally);
         (reads - tally.overdue.count(), reads)
     });
     let mut points = Vec::from_iter(point(0.0, &fresh, sample));
@@ -59,7 +59,7 @@ pub(super) fn overdue_of_location(
 
     for step in steps {
         let counts = per_trial(tallies, |tally| {
-            let reads = judged_reads(tally);
+            let reads = checked_reads(tally);
             let older = tally.overdue.count() - tally.overdue.count_up_to(step);
             (reads - older, reads)
         });
@@ -110,13 +110,13 @@ fn at_most_behind(
     sample: &EffectiveSample,
 ) -> Option<CurvePoint> {
     let counts = per_trial(tallies, |tally| {
-        (tally.behind_up_to(versions), judged_reads(tally))
+        (tally.behind_up_to(versions), checked_reads(tally))
     });
     point(versions as f64, &counts, sample)
 }
 
-fn judged_reads(tally: &LocationTally) -> u64 {
-    tally.op(OpKind::Read).judged.reads
+fn checked_reads(tally: &LocationTally) -> u64 {
+    tally.op(OpKind::Read).checked.reads
 }
 
 /// A point from each trial's number of reads up to `at` and of all reads; `None` without reads.

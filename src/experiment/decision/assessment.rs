@@ -7,7 +7,7 @@ use edgelag_model::case::{Case, Objective};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};
-use super::figures::{FigureValue, Figures, Missing};
+use super::metrics::{CaseMetrics, MetricValue, Missing};
 use super::overload::overloaded_servers;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
@@ -23,7 +23,7 @@ pub struct Assessment {
     pub checks: Vec<Check>,
     /// The value of the objective, if the case has one. Of several namespaces or cities, it is the
     /// worst in the sense of the objective.
-    pub objective: Option<Result<FigureValue, Missing>>,
+    pub objective: Option<Result<MetricValue, Missing>>,
     /// The objective of the case, which `objective` is the value of.
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
@@ -41,20 +41,20 @@ impl Assessment {
         }
 
         let summary = CaseSummary::for_thresholds(outcome);
-        Assessment::from_figures(outcome, &Figures::new(case, &summary))
+        Assessment::from_metrics(outcome, &CaseMetrics::new(case, &summary))
     }
 
     /// As [`Assessment::new`], given the figures of the trials.
-    pub(super) fn from_figures(outcome: &CaseTrials, figures: &Figures) -> Assessment {
+    pub(super) fn from_metrics(outcome: &CaseTrials, metrics: &CaseMetrics) -> Assessment {
         let case = outcome.case;
         let checks = case
             .thresholds
             .iter()
-            .map(|threshold| Check::new(threshold, figures));
+            .map(|threshold| Check::new(threshold, metrics));
         let objective = case.objective.as_ref();
         Assessment {
             checks: checks.collect(),
-            objective: objective.map(|it| worst_part(figures.parts(&it.selection), it)),
+            objective: objective.map(|it| worst_part(metrics.parts(&it.selection), it)),
             ..Assessment::without_checks(outcome)
         }
     }
@@ -150,18 +150,18 @@ impl Assessment {
     }
 
     /// The value of the objective, if there is one and it is known.
-    pub fn objective_value(&self) -> Option<&FigureValue> {
+    pub fn objective_value(&self) -> Option<&MetricValue> {
         self.objective.as_ref()?.as_ref().ok()
     }
 }
 
 /// The part with the highest cost. A part without a value may be the worst, so it comes first.
 fn worst_part(
-    parts: Vec<Result<FigureValue, Missing>>,
+    parts: Vec<Result<MetricValue, Missing>>,
     objective: &Objective,
-) -> Result<FigureValue, Missing> {
-    let values: Vec<FigureValue> = parts.into_iter().collect::<Result<_, _>>()?;
-    FigureValue::worst(values, |value| objective.cost(value)).ok_or(Missing::NotSimulated)
+) -> Result<MetricValue, Missing> {
+    let values: Vec<MetricValue> = parts.into_iter().collect::<Result<_, _>>()?;
+    MetricValue::worst(values, |value| objective.cost(value)).ok_or(Missing::NotSimulated)
 }
 
 fn all_exceeded_limits(case: &Case) -> Vec<ExceededLimit> {

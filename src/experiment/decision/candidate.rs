@@ -3,13 +3,14 @@
 use itertools::Itertools;
 
 use edgelag_model::case::{
-    Better, Case, Cities, Figure, Measure, MetricName, Period, Reach, Selection, Stat, UnknownQueue,
+    Better, Case, LocationFilter, Measure, Metric, MetricName, Period, Reach, Selection, Stat,
+    UnknownQueue,
 };
 use edgelag_sim::oracle::Cause;
 use edgelag_stats::SampledEstimate;
 
 use super::assessment::Assessment;
-use super::figures::{FigureValue, Figures, Lack, Missing};
+use super::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 use crate::curves::Curves;
 use crate::faults::Faults;
 use crate::faults::recovery::RecoveryMetric;
@@ -91,7 +92,7 @@ impl<'a> Candidate<'a> {
     ///
     /// # Errors
     /// Why it has none. A value that is unknown in one case may be the worst of all.
-    pub fn value(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
+    pub fn value(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
         let selection = selection.into();
 
         let mut values = Vec::new();
@@ -104,11 +105,11 @@ impl<'a> Candidate<'a> {
             }
         }
 
-        let sign = match selection.figure.better() {
+        let sign = match selection.metric.better() {
             Better::Higher => -1.0,
             Better::Lower | Better::Neither => 1.0,
         };
-        FigureValue::worst(values, |value| sign * value).ok_or(reason)
+        MetricValue::worst(values, |value| sign * value).ok_or(reason)
     }
 
     /// The main cause of [`Candidate::value`]; `None` if that is zero, or the metric has no causes.
@@ -132,21 +133,21 @@ impl<'a> Candidate<'a> {
 
 impl<'a> CaseResults<'a> {
     /// The values of its metrics.
-    pub fn figures(&self) -> Figures<'a> {
-        Figures::new(self.case, self.summary)
+    pub fn metrics(&self) -> CaseMetrics<'a> {
+        CaseMetrics::new(self.case, self.summary)
     }
 
-    fn value(&self, selection: &Selection) -> Result<FigureValue, Missing> {
+    fn value(&self, selection: &Selection) -> Result<MetricValue, Missing> {
         match &selection.period {
-            Period::Incident(fault) if selection.figure == Figure::RECOVERY => {
+            Period::Incident(fault) if selection.metric == Metric::RECOVERY => {
                 self.recovery_from(fault).ok_or(Missing::NotSimulated)
             }
-            _ => self.figures().get(selection),
+            _ => self.metrics().get(selection),
         }
     }
 
     /// The longest recovery of any namespace from one fault.
-    fn recovery_from(&self, fault: &str) -> Option<FigureValue> {
+    fn recovery_from(&self, fault: &str) -> Option<MetricValue> {
         let mut values = Vec::new();
         for faults in self.faults {
             let longest = faults.recoveries.iter().find(|it| {
@@ -154,25 +155,27 @@ impl<'a> CaseResults<'a> {
             });
             values.extend(longest.map(|recovery| {
                 let sampled = SampledEstimate::without_variation(recovery.estimate);
-                FigureValue::new(sampled, &Scope::for_namespace(&faults.namespace))
+                MetricValue::new(sampled, &Scope::for_namespace(&faults.namespace))
             }));
         }
-        FigureValue::worst(values, |seconds| seconds)
+        MetricValue::worst(values, |seconds| seconds)
     }
 
-    fn main_cause(&self, selection: &Selection, value: &FigureValue) -> Option<MainCause> {
+    fn main_cause(&self, selection: &Selection, value: &MetricValue) -> Option<MainCause> {
         let scope = value.scope();
-        let cause = match selection.figure {
-            Figure::StaleRate => self.cause_of_stale_reads(&scope)?,
-            Figure::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
-            Figure::LostWrites => self.cause_of_lost_writes(value),
-            figure => {
-                let scopes = match &selection.cities {
-                    Cities::Side(codes) => codes.iter().map(|it| scope.clone().at(it)).collect(),
+        let cause = match selection.metric {
+            Metric::StaleRate => self.cause_of_stale_reads(&scope)?,
+            Metric::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
+            Metric::LostWrites => self.cause_of_lost_writes(value),
+            metric => {
+                let scopes = match &selection.locations {
+                    LocationFilter::Side(codes) => {
+                        codes.iter().map(|it| scope.clone().at(it)).collect()
+                    }
                     _ => vec![scope],
                 };
                 return self
-                    .cause_of_failures(figure, &scopes)
+                    .cause_of_failures(metric, &scopes)
                     .map(MainCause::Failure);
             }
         };
@@ -199,15 +202,15 @@ impl<'a> CaseResults<'a> {
 
     /// The longest time is also known from writes that nobody has read. If no read came near it,
     /// it may have any cause.
-    fn cause_of_longest_staleness(&self, longest: &FigureValue) -> Option<Cause> {
+    fn cause_of_longest_staleness(&self, longest: &MetricValue) -> Option<Cause> {
         let read = self.curves_at(&longest.scope())?.stalest_read?;
         (read.seconds > longest.value() / 2.0).then_some(read.cause)
     }
 
-    fn cause_of_lost_writes(&self, lost: &FigureValue) -> Cause {
+    fn cause_of_lost_writes(&self, lost: &MetricValue) -> Cause {
         let measure = Measure {
             metric: MetricName::SupersededWrites,
-            ..Figure::LostWrites.main_measure()
+            ..Metric::LostWrites.main_measure()
         };
         let mut namespaces = self.case.namespaces.iter();
         let namespace = namespaces.find(|it| lost.namespace.as_ref() == Some(&it.name));
@@ -219,14 +222,14 @@ impl<'a> CaseResults<'a> {
     }
 
     /// The cause that the most operations or flows of a figure fail for.
-    fn cause_of_failures(&self, figure: Figure, scopes: &[Scope]) -> Option<Stat> {
-        let whole = figure.main_measure();
+    fn cause_of_failures(&self, metric: Metric, scopes: &[Scope]) -> Option<Stat> {
+        let whole = metric.main_measure();
         if whole.stat.is_cause() {
             return None;
         }
 
         let failures = |cause: Stat| -> f64 {
-            let measures = figure.measures().into_iter().map(|it| it.with_stat(cause));
+            let measures = metric.measures().into_iter().map(|it| it.with_stat(cause));
             let rows = measures
                 .cartesian_product(scopes)
                 .filter_map(|(it, scope)| self.summary.get(scope, it));

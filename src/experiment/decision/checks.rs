@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use edgelag_model::case::{Operator, Threshold};
 
-use super::figures::{FigurePart, FigureValue, Figures, Missing};
+use super::metrics::{CaseMetrics, MetricPart, MetricValue, Missing};
 use super::untested::lack;
 
 edgelag_base::named! {
@@ -57,7 +57,7 @@ pub struct Check {
     /// one with the worst status.
     pub threshold: Threshold,
     /// The figure. Of several namespaces or cities, it is that of the worst status.
-    pub value: Result<FigureValue, Missing>,
+    pub value: Result<MetricValue, Missing>,
     /// Whether the value meets the threshold.
     pub status: Status,
     /// The reason if the threshold is undecided; otherwise `None`.
@@ -70,14 +70,14 @@ pub struct Check {
 impl Check {
     /// Checks a threshold. Unless it names a period, it must hold before, during and after each
     /// incident.
-    pub(super) fn new(threshold: &Threshold, figures: &Figures) -> Check {
-        let mut worst = Check::in_period(threshold, figures);
-        for period in figures.periods_to_check(&threshold.selection) {
+    pub(super) fn new(threshold: &Threshold, metrics: &CaseMetrics) -> Check {
+        let mut worst = Check::in_period(threshold, metrics);
+        for period in metrics.periods_to_check(&threshold.selection) {
             let mut threshold = threshold.clone();
             threshold.selection.period = period;
-            let check = Check::in_period(&threshold, figures);
+            let check = Check::in_period(&threshold, metrics);
             // An incident can begin with the trial, or last until its end.
-            let has_value = check.value.is_ok() || check.value == Err(Missing::NoAnswers);
+            let has_value = check.value.is_ok() || check.value == Err(Missing::NoResponses);
             if has_value && check.status != Status::Pass && check.by_gravity(&worst).is_gt() {
                 worst = check;
             }
@@ -87,14 +87,14 @@ impl Check {
 
     /// Checks the threshold in each namespace, city and incident that it selects, and returns the
     /// worst result.
-    fn in_period(threshold: &Threshold, figures: &Figures) -> Check {
-        let mut parts = figures.parts(&threshold.selection);
-        if threshold.selection.figure.is_maximum() && !threshold.operator.sets_minimum() {
+    fn in_period(threshold: &Threshold, metrics: &CaseMetrics) -> Check {
+        let mut parts = metrics.parts(&threshold.selection);
+        if threshold.selection.metric.is_maximum() && !threshold.operator.sets_minimum() {
             parts = greatest_maximum(parts);
         }
         let mut checks: Vec<Check> = parts
             .into_iter()
-            .map(|it| Check::from_part(threshold, it, figures))
+            .map(|it| Check::from_part(threshold, it, metrics))
             .collect();
 
         // A namespace that is only written leaves the threshold to the others.
@@ -106,18 +106,19 @@ impl Check {
         worst.expect("a selection has at least one part")
     }
 
-    fn from_part(threshold: &Threshold, part: FigurePart, figures: &Figures) -> Check {
-        let mut value = part.map(|value| figures.among_cities(value, &threshold.selection.cities));
+    fn from_part(threshold: &Threshold, part: MetricPart, metrics: &CaseMetrics) -> Check {
+        let mut value =
+            part.map(|value| metrics.among_locations(value, &threshold.selection.locations));
         if let Ok(known) = &value
             && threshold.allows(known.value())
-            && let Some(lack) = lack(threshold, known, figures)
+            && let Some(lack) = lack(threshold, known, metrics)
         {
             value = Err(Missing::Untested(lack));
         }
 
         let (finding, used) = match &value {
             Ok(value) => (
-                judge(threshold, value),
+                decide(threshold, value),
                 share_of_limit(threshold, value.value()),
             ),
             Err(missing) => (Err(Doubt::NoValue(*missing)), f64::INFINITY),
@@ -139,12 +140,12 @@ impl Check {
 }
 
 /// Merges the values of a maximum. The one with the highest bound need not be the highest observed.
-fn greatest_maximum(parts: Vec<FigurePart>) -> Vec<FigurePart> {
+fn greatest_maximum(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     let (values, missing): (Vec<_>, Vec<_>) = parts.into_iter().partition_result();
-    let bound_of = |it: &FigureValue| it.estimate.interval.map_or(f64::INFINITY, |(_, high)| high);
+    let bound_of = |it: &MetricValue| it.estimate.interval.map_or(f64::INFINITY, |(_, high)| high);
     let bound = values.iter().map(bound_of).fold(0.0, f64::max);
 
-    let greatest = FigureValue::worst(values, |value| value).map(|mut greatest| {
+    let greatest = MetricValue::worst(values, |value| value).map(|mut greatest| {
         if let Some((_, high)) = &mut greatest.estimate.interval {
             *high = bound;
         }
@@ -154,7 +155,7 @@ fn greatest_maximum(parts: Vec<FigurePart>) -> Vec<FigurePart> {
 }
 
 /// Whether the value meets or misses the threshold, or why that is open.
-fn judge(threshold: &Threshold, value: &FigureValue) -> Result<Status, Doubt> {
+fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, Doubt> {
     let is_exact = threshold.operator == Operator::Equal
         || (threshold.operator == Operator::LessOrEqual && threshold.limit == 0.0);
     if is_exact {
@@ -166,7 +167,7 @@ fn judge(threshold: &Threshold, value: &FigureValue) -> Result<Status, Doubt> {
         };
     }
 
-    let is_maximum = threshold.selection.figure.is_maximum();
+    let is_maximum = threshold.selection.metric.is_maximum();
     let (low, high) = match value.estimate.interval {
         Some(interval) => interval,
         None if is_maximum => (value.value(), f64::INFINITY),

@@ -8,7 +8,7 @@ use edgelag_scenario::Scenario;
 use super::candidate::{Candidate, CaseResults};
 use super::checks::Status;
 use super::difference::are_different;
-use super::figures::FigureValue;
+use super::metrics::MetricValue;
 use super::search::{Solution, Solutions, SolvedValue};
 
 /// What a run answers, as data. Its numbers of cases are positions in `candidates`.
@@ -110,7 +110,7 @@ impl<'a> Decision<'a> {
         Some(self.objective?.cost(self.ranked_value(case)?.value()))
     }
 
-    fn ranked_value(&self, case: usize) -> Option<&FigureValue> {
+    fn ranked_value(&self, case: usize) -> Option<&MetricValue> {
         let value = self.candidates[case].assessment.objective_value()?;
         let is_open_ended = self.objective?.minimize && value.is_unbounded();
         (!is_open_ended).then_some(value)
@@ -120,7 +120,7 @@ impl<'a> Decision<'a> {
     fn is_ahead(&self, case: usize, other: usize) -> bool {
         let values = self.ranked_value(case).zip(self.ranked_value(other));
         values.zip(self.objective).is_some_and(|((a, b), it)| {
-            it.cost(a.value()) < it.cost(b.value()) && are_different(it.selection.figure, a, b)
+            it.cost(a.value()) < it.cost(b.value()) && are_different(it.selection.metric, a, b)
         })
     }
 

@@ -1,9 +1,9 @@
 //! When two values of a metric differ.
 
-use edgelag_model::case::{Better, Figure, Unit};
+use edgelag_model::case::{Better, Metric, Unit};
 use edgelag_stats::{Outcomes, difference};
 
-use super::figures::FigureValue;
+use super::metrics::MetricValue;
 use super::rounding::RESOLUTION;
 
 /// Two values differ only if their gap exceeds this share of the smaller one.
@@ -11,24 +11,24 @@ const MIN_GAP: f64 = 0.05;
 
 /// The one rule for whether two cases differ: the interval of their difference excludes zero, and
 /// the gap exceeds 5%.
-pub fn are_different(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
-    let (low, high) = difference_range(figure, a, b);
-    (low > 0.0 || high < 0.0) && has_gap(figure, a.value(), b.value())
+pub fn are_different(metric: Metric, a: &MetricValue, b: &MetricValue) -> bool {
+    let (low, high) = difference_range(metric, a, b);
+    (low > 0.0 || high < 0.0) && has_gap(metric, a.value(), b.value())
 }
 
 /// Whether more trials may show that two values differ, although they do not so far.
-pub(super) fn may_differ(figure: Figure, a: &FigureValue, b: &FigureValue) -> bool {
-    let (low, high) = difference_range(figure, a, b);
-    let may_have_gap = |gap: f64| has_gap(figure, a.value(), (a.value() + gap).max(0.0));
+pub(super) fn may_differ(metric: Metric, a: &MetricValue, b: &MetricValue) -> bool {
+    let (low, high) = difference_range(metric, a, b);
+    let may_have_gap = |gap: f64| has_gap(metric, a.value(), (a.value() + gap).max(0.0));
     // The interval of a maximum ends at a bound, which no trial moves.
-    !figure.is_maximum()
-        && !are_different(figure, a, b)
+    !metric.is_maximum()
+        && !are_different(metric, a, b)
         && (may_have_gap(low) || may_have_gap(high))
 }
 
 /// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
 /// Values that have none for each trial, such as maxima, are compared by their own intervals.
-fn difference_range(figure: Figure, a: &FigureValue, b: &FigureValue) -> (f64, f64) {
+fn difference_range(metric: Metric, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
     /// With fewer, the trials can agree on a rare event by chance.
     const MANY_TRIALS: u32 = 10;
 
@@ -43,16 +43,16 @@ fn difference_range(figure: Figure, a: &FigureValue, b: &FigureValue) -> (f64, f
     }
 
     let paired = difference(&sampled[0], &sampled[1], Outcomes::MayDiffer);
-    let (a, b) = (plausible_range(figure, a), plausible_range(figure, b));
+    let (a, b) = (plausible_range(metric, a), plausible_range(metric, b));
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
 }
 
 /// A percentile of too few operations has no interval. It is about the slowest of them, and only
 /// shows differences by a multiple. With a single trial, all values count as they are.
-fn plausible_range(figure: Figure, value: &FigureValue) -> (f64, f64) {
+fn plausible_range(metric: Metric, value: &MetricValue) -> (f64, f64) {
     const FACTOR: f64 = 2.0;
 
-    let is_percentile = figure.main_measure().stat.quantile().is_some();
+    let is_percentile = metric.main_measure().stat.quantile().is_some();
     if is_percentile && value.estimate.interval.is_none() && value.estimate.trials > 1 {
         return (value.value() / FACTOR, value.value() * FACTOR);
     }
@@ -60,14 +60,14 @@ fn plausible_range(figure: Figure, value: &FigureValue) -> (f64, f64) {
 }
 
 /// Whether two values are far enough apart to matter, if both are exact.
-pub fn has_gap(figure: Figure, a: f64, b: f64) -> bool {
-    let has_resolution = matches!(figure.unit(), Unit::Share | Unit::Seconds);
+pub fn has_gap(metric: Metric, a: f64, b: f64) -> bool {
+    let has_resolution = matches!(metric.unit(), Unit::Share | Unit::Seconds);
     if has_resolution && a.max(b) < RESOLUTION {
         return false;
     }
 
     // A hit ratio of 90% means twice as many misses as one of 95%.
-    let is_complement = figure.unit() == Unit::Share && figure.better() == Better::Higher;
+    let is_complement = metric.unit() == Unit::Share && metric.better() == Better::Higher;
     let (a, b) = if is_complement {
         (1.0 - a, 1.0 - b)
     } else {

@@ -7,7 +7,7 @@ pub(crate) mod checks;
 pub(crate) mod compare;
 pub(crate) mod conclusion;
 pub(crate) mod difference;
-pub(crate) mod figures;
+pub(crate) mod metrics;
 mod overload;
 pub(crate) mod placement;
 pub(crate) mod rounding;

@@ -2,7 +2,7 @@
 //! rounding is part of the decision.
 
 use edgelag_base::math::{log10, pow};
-use edgelag_model::case::{Figure, Unit};
+use edgelag_model::case::{Metric, Unit};
 
 /// Shares and seconds below this are too small to show: 0.01% and 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
@@ -72,16 +72,16 @@ impl TimeUnit {
 
 impl Rounded {
     /// Rounds a value of a figure. With `extra_digits`, no value is too small to show.
-    pub fn from_figure(figure: Figure, value: f64, extra_digits: u8) -> Rounded {
+    pub fn from_metric(metric: Metric, value: f64, extra_digits: u8) -> Rounded {
         // No answer takes no time; the model merely leaves out what happens within a location.
         let is_latency = matches!(
-            figure,
-            Figure::FlowTime(_) | Figure::Read(_) | Figure::Write(_)
+            metric,
+            Metric::FlowTime(_) | Metric::Read(_) | Metric::Write(_)
         );
         if is_latency && value == 0.0 {
             return Rounded::new(Unit::Seconds, f64::MIN_POSITIVE, 0);
         }
-        Rounded::new(figure.unit(), value, extra_digits)
+        Rounded::new(metric.unit(), value, extra_digits)
     }
 
     /// Rounds a value in seconds, a share from 0 to 1, or any other number.
@@ -123,9 +123,9 @@ impl Rounded {
 }
 
 /// The extra digits that a value needs, so that it does not read the same as its limit.
-pub fn digits_to_distinguish(figure: Figure, value: f64, limit: f64) -> u8 {
+pub fn digits_to_distinguish(metric: Metric, value: f64, limit: f64) -> u8 {
     let differ_with = |&digits: &u8| {
-        Rounded::from_figure(figure, value, digits) != Rounded::from_figure(figure, limit, digits)
+        Rounded::from_metric(metric, value, digits) != Rounded::from_metric(metric, limit, digits)
     };
     (0..=MAX_EXTRA_DIGITS).find(differ_with).unwrap_or(0)
 }
@@ -140,8 +140,8 @@ fn round(number: f64, extra_digits: u8) -> f64 {
 /// The decimals of the last significant digit; negative for tens, hundreds and so on.
 fn decimals_of(number: f64, extra_digits: u8) -> i32 {
     let digits = if number.abs() >= 100.0 { 3 } else { 2 };
-    let first_place = log10(number.abs()).floor() as i32;
-    digits + i32::from(extra_digits) - 1 - first_place
+    let first_location = log10(number.abs()).floor() as i32;
+    digits + i32::from(extra_digits) - 1 - first_location
 }
 
 fn round_to(number: f64, decimals: i32) -> f64 {

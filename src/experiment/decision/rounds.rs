@@ -4,20 +4,20 @@
 //! case. Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Figure, Selection, Tail, Threshold, Unit};
+use edgelag_model::case::{Metric, Selection, Tail, Threshold, Unit};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
 use super::checks::{Check, Doubt, Status};
 use super::difference::{are_different, may_differ};
-use super::figures::{FigureValue, Figures, Lack, Missing};
+use super::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 use super::untested::namespace_index;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
 
 /// The metrics that every summary leads with. The median latency is left out: it is either precise
 /// at once, or it lies between the latencies of two locations, where no number of trials helps.
-const MAIN_FIGURES: [Figure; 3] = [Figure::FlowFailures, Figure::StaleRate, Figure::READ_P99];
+const MAIN_METRICS: [Metric; 3] = [Metric::FlowFailures, Metric::StaleRate, Metric::READ_P99];
 
 /// A value is precise if its interval stays within this share of it, so that its first digit holds.
 const PRECISION: f64 = 0.2;
@@ -51,22 +51,22 @@ impl Standing {
     /// Analyzes the trials of a case.
     pub fn new(outcome: &CaseTrials) -> Standing {
         let summary = CaseSummary::for_thresholds(outcome);
-        let figures = Figures::new(outcome.case, &summary);
-        let assessment = Assessment::from_figures(outcome, &figures);
+        let metrics = CaseMetrics::new(outcome.case, &summary);
+        let assessment = Assessment::from_metrics(outcome, &metrics);
 
         let mut need = Need::Nothing;
         if assessment.status() == Status::Inconclusive {
             let checks = assessment.checks.iter();
-            need = checks.fold(need, |need, check| need.max(need_of(check, &figures)));
+            need = checks.fold(need, |need, check| need.max(need_of(check, &metrics)));
         }
 
         // The interval of a maximum ends at a bound, which no trial moves.
         let shown = outcome.case.shown.iter();
         let mut main = shown
-            .filter(|it| !it.figure.is_maximum())
+            .filter(|it| !it.metric.is_maximum())
             .cloned()
-            .chain(MAIN_FIGURES.map(Selection::new));
-        let is_precise = main.all(|it| is_precise(&it, &figures));
+            .chain(MAIN_METRICS.map(Selection::new));
+        let is_precise = main.all(|it| is_precise(&it, &metrics));
         Standing {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
             assessment,
@@ -151,7 +151,7 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
     };
     let value_of = |case: usize| standings[case].assessment.objective_value();
     let status_of = |case: usize| standings[case].assessment.status();
-    let cost = |value: &FigureValue| objective.cost(value.value());
+    let cost = |value: &MetricValue| objective.cost(value.value());
 
     let passing = (0..standings.len()).filter(|&case| status_of(case) == Status::Pass);
     let best = passing
@@ -164,10 +164,10 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
         } else if let Some((leader, best)) = best.filter(|&(leader, _)| leader != case)
             && let Some(value) = value_of(case)
         {
-            let figure = objective.selection.figure;
-            if cost(value) > cost(best) && are_different(figure, value, best) {
+            let metric = objective.selection.metric;
+            if cost(value) > cost(best) && are_different(metric, value, best) {
                 needs[case] = Need::Nothing;
-            } else if status_of(case) == Status::Pass && may_differ(figure, value, best) {
+            } else if status_of(case) == Status::Pass && may_differ(metric, value, best) {
                 needs[case] = Need::WholeBudget;
                 needs[leader] = Need::WholeBudget;
             }
@@ -175,27 +175,27 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
     }
 }
 
-fn is_precise(selection: &Selection, figures: &Figures) -> bool {
-    let mut values = figures.parts(selection).into_iter().flatten();
+fn is_precise(selection: &Selection, metrics: &CaseMetrics) -> bool {
+    let mut values = metrics.parts(selection).into_iter().flatten();
     values.all(|value| {
         let Some((low, high)) = value.estimate.interval else {
             return false;
         };
         let margin = (high - value.value()).max(value.value() - low);
-        let is_tiny = selection.figure.unit() == Unit::Share && high < SMALLEST_SHARE;
+        let is_tiny = selection.metric.unit() == Unit::Share && high < SMALLEST_SHARE;
         is_tiny || margin <= PRECISION * value.value()
     })
 }
 
 /// What more trials can do for a check.
-fn need_of(check: &Check, figures: &Figures) -> Need {
+fn need_of(check: &Check, metrics: &CaseMetrics) -> Need {
     match (check.doubt, &check.value) {
         (Some(Doubt::TooFewSamples), _) => Need::WholeBudget,
         (Some(Doubt::NoValue(Missing::Untested(Lack::Incident | Lack::Changes))), _) => {
             Need::WholeBudget
         }
         (Some(Doubt::NotGuaranteed), Ok(value))
-            if is_in_reach(&check.threshold, value, figures) =>
+            if is_in_reach(&check.threshold, value, metrics) =>
         {
             Need::WholeBudget
         }
@@ -208,15 +208,15 @@ fn need_of(check: &Check, figures: &Figures) -> Need {
 }
 
 /// Whether the writes that the budget allows can plausibly exceed a limit on the longest staleness.
-fn is_in_reach(threshold: &Threshold, value: &FigureValue, figures: &Figures) -> bool {
-    let Some(index) = namespace_index(value, figures) else {
+fn is_in_reach(threshold: &Threshold, value: &MetricValue, metrics: &CaseMetrics) -> bool {
+    let Some(index) = namespace_index(value, metrics) else {
         return false;
     };
-    if threshold.selection.figure != Figure::MAX_STALENESS || value.is_unbounded() {
+    if threshold.selection.metric != Metric::MAX_STALENESS || value.is_unbounded() {
         return false;
     }
 
-    let case = figures.case();
+    let case = metrics.case();
     let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.last());
     let tail = Tail {
         draws: (case.write_rate(index) * seconds).min(Tail::REPORTED_DRAWS),

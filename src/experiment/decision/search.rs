@@ -459,7 +459,7 @@ impl TimeSearch {
     }
 
     /// The best time that passes, or else the one that comes closest, or else the start.
-    pub fn answer(&self) -> Duration {
+    pub fn solution(&self) -> Duration {
         let closest = self.tried.closest().map(|(position, _)| position);
         match self.tried.best().or(closest) {
             Some(best) => {

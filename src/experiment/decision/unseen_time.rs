@@ -43,8 +43,8 @@ pub(super) fn unseen_seconds(
     for incident in incidents {
         // A fault may cut off only the clients at its own places.
         let mut rate = operations_per_second(case, namespace, measure.op, None);
-        for &place in &incident.places {
-            let local_rate = operations_per_second(case, namespace, measure.op, Some(place));
+        for &location in &incident.locations {
+            let local_rate = operations_per_second(case, namespace, measure.op, Some(location));
             if local_rate > 0.0 {
                 rate = rate.min(local_rate);
             }

@@ -2,80 +2,84 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Figure, Incident, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
+    Incident, Metric, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
 };
 use edgelag_model::workload::OpKind;
 
-use super::figures::{FigureValue, Figures, Lack};
+use super::metrics::{CaseMetrics, Lack, MetricValue};
 use crate::scope::Scope;
 
 /// What the run lacks to test a threshold in the namespace of `value`; `None` if it tests the
 /// threshold.
-pub(super) fn lack(threshold: &Threshold, value: &FigureValue, figures: &Figures) -> Option<Lack> {
+pub(super) fn lack(
+    threshold: &Threshold,
+    value: &MetricValue,
+    metrics: &CaseMetrics,
+) -> Option<Lack> {
     let selection = &threshold.selection;
-    let figure = selection.figure;
+    let metric = selection.metric;
     if value.is_guaranteed {
         return None;
     }
 
-    if let Some(namespace) = namespace_of(value, figures)
-        && figure.main_measure().metric == MetricName::Staleness
-        && has_unread_caches(namespace, figures)
+    if let Some(namespace) = namespace_of(value, metrics)
+        && metric.main_measure().metric == MetricName::Staleness
+        && has_unread_caches(namespace, metrics)
     {
         return Some(Lack::Reads);
     }
     if let Some(client) = &value.flow
-        && figures.lacks_changes(figure, client)
+        && metrics.lacks_changes(metric, client)
     {
         return Some(Lack::Changes);
     }
 
     let is_untested = |incident: &Incident| {
         let is_needed = match incident.timing {
-            Timing::Fixed(_) => selection.period == Period::Usual && is_about_incidents(figure),
+            Timing::Fixed(_) => selection.period == Period::Usual && is_about_incidents(metric),
             // The intervals of shares allow for random faults that did not occur.
-            Timing::Random => figure.unit() == Unit::Seconds,
+            Timing::Random => metric.unit() == Unit::Seconds,
         };
-        is_needed && !is_measured(&incident.name, figures)
+        is_needed && !is_measured(&incident.name, metrics)
     };
-    let incidents = figures.case().incidents();
+    let incidents = metrics.case().incidents();
     if incidents.iter().any(is_untested) {
         return Some(Lack::Incident);
     }
-    figures.lacks_phases(selection).then_some(Lack::Phases)
+    metrics.lacks_phases(selection).then_some(Lack::Phases)
 }
 
-fn namespace_of<'a>(value: &FigureValue, figures: &Figures<'a>) -> Option<&'a Namespace> {
-    Some(&figures.case().namespaces[namespace_index(value, figures)?])
+fn namespace_of<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&'a Namespace> {
+    Some(&metrics.case().namespaces[namespace_index(value, metrics)?])
 }
 
-pub(super) fn namespace_index(value: &FigureValue, figures: &Figures) -> Option<NamespaceIx> {
+pub(super) fn namespace_index(value: &MetricValue, metrics: &CaseMetrics) -> Option<NamespaceIx> {
     let name = value.namespace.as_deref()?;
-    let namespaces = &figures.case().namespaces;
+    let namespaces = &metrics.case().namespaces;
     let position = namespaces.iter().position(|it| it.name == name)?;
     Some(NamespaceIx::from_position(position))
 }
 
-fn has_unread_caches(namespace: &Namespace, figures: &Figures) -> bool {
+fn has_unread_caches(namespace: &Namespace, metrics: &CaseMetrics) -> bool {
     let scope = Scope::for_namespace(&namespace.name);
     let is_read = [OpKind::Read, OpKind::Update]
         .into_iter()
-        .any(|kind| figures.has_answers(&scope, kind));
+        .any(|kind| metrics.has_answers(&scope, kind));
     namespace.has_caches() && !is_read
 }
 
 /// Whether a measured operation began during the incidents of this name.
-fn is_measured(incident: &str, figures: &Figures) -> bool {
+fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
     // Of very many incidents, only all together have rows.
-    let phase = figures.case().phase(Stage::During, incident);
-    figures.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
+    let phase = metrics.case().phase(Stage::During, incident);
+    metrics.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
 }
 
 /// Whether a threshold for this figure asks what faults and peaks do, if a case has any.
-fn is_about_incidents(figure: Figure) -> bool {
-    figure.has_phases()
+fn is_about_incidents(metric: Metric) -> bool {
+    metric.has_phases()
         || matches!(
-            figure.main_measure().metric,
+            metric.main_measure().metric,
             MetricName::LostWrites
                 | MetricName::LongestOutage
                 | MetricName::QueueRejections

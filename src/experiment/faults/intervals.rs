@@ -31,18 +31,18 @@ const ANY_LOCATION: &str = "any";
 
 /// What a fault does, with its locations, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
-    let place = location_text(case, fault, namespace);
+    let location = location_text(case, fault, namespace);
     match fault.kind {
         FaultKind::ReplicaDown if takes_all_down(case, fault, namespace) => {
             "all replicas down".to_owned()
         }
         FaultKind::ReplicaDown | FaultKind::SiteDown | FaultKind::LinkDown => {
-            format!("{place} down")
+            format!("{location} down")
         }
-        FaultKind::LinkSlow | FaultKind::SiteSlow => format!("{place} slow"),
-        FaultKind::LinkLossy => format!("{place} lossy"),
-        FaultKind::Partition => format!("{place} cut off"),
-        FaultKind::Clock => format!("clock skew in {place}"),
+        FaultKind::LinkSlow | FaultKind::SiteSlow => format!("{location} slow"),
+        FaultKind::LinkLossy => format!("{location} lossy"),
+        FaultKind::Partition => format!("{location} cut off"),
+        FaultKind::Clock => format!("clock skew in {location}"),
         FaultKind::StoreErrors => "store returns errors".to_owned(),
         FaultKind::ChangesPaused => "changes paused".to_owned(),
     }
@@ -147,6 +147,6 @@ pub fn fault_locations(case: &Case, fault: &Fault, namespace: &Namespace) -> Vec
         FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => {
             namespace.placement.at.clone()
         }
-        _ => case.fault_places(fault),
+        _ => case.fault_locations(fault),
     }
 }

@@ -11,7 +11,7 @@ use crate::trials::{peaks, per_trial};
 /// Adds the hit ratio of each tier, and the reads that no tier answered.
 pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     let has_reads = tallies.iter().any(|tally| {
-        tally.op(OpKind::Read).judged.reads > 0 || tally.op(OpKind::Update).judged.reads > 0
+        tally.op(OpKind::Read).checked.reads > 0 || tally.op(OpKind::Update).checked.reads > 0
     });
     if !has_reads {
         return;

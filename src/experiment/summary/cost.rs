@@ -236,7 +236,7 @@ fn billed_quantity(
         }
         CostItem::Reads => {
             let of_clients =
-                all.op(OpKind::Read).judged.reads + all.op(OpKind::Update).judged.reads;
+                all.op(OpKind::Read).checked.reads + all.op(OpKind::Update).checked.reads;
             u128::from(of_clients) + tally.polls
         }
         // Changes from another namespace; deletes are billed like writes.

@@ -2,7 +2,7 @@
 //! they repeat a step.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Break, Flow, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Flow, FlowFailure, Measure, MetricName, OpLabel, Stat};
 use edgelag_sim::counters::{FlowOutcomes, FlowTally};
 use edgelag_stats::Estimate;
 
@@ -39,7 +39,7 @@ struct FlowTrials<'a> {
     /// See [`changes_per_trial`].
     changes: Option<Vec<u64>>,
     /// The causes that are possible. A share of 0 for any other would say nothing about the system.
-    causes: Vec<Break>,
+    causes: Vec<FlowFailure>,
     sample: EffectiveSample,
 }
 
@@ -58,12 +58,12 @@ impl<'a> FlowTrials<'a> {
         tallies: Vec<&'a FlowTally>,
     ) -> FlowTrials<'a> {
         let outcomes = per_trial(&tallies, |tally| tally.outcomes());
-        let mut causes = Break::ALL.to_vec();
+        let mut causes = FlowFailure::ALL.to_vec();
         causes.retain(|&cause| {
             let has_occurred = outcomes
                 .iter()
-                .any(|trial| trial.broken[cause as usize] > 0);
-            has_occurred || outcome.case.can_break(flow, cause)
+                .any(|trial| trial.failed[cause as usize] > 0);
+            has_occurred || outcome.case.can_fail(flow, cause)
         });
 
         let changes = changes_per_trial(outcome, flow);
@@ -86,7 +86,7 @@ impl<'a> FlowTrials<'a> {
         let mut table = ScopeTable::new(self.outcome.case, self.scope(), self.sample);
 
         let outcomes = per_trial(&self.tallies, |tally| tally.outcomes());
-        self.add_broken(&mut table, &outcomes);
+        self.add_failed(&mut table, &outcomes);
 
         let times = per_trial(&self.tallies, |tally| &tally.time);
         durations::add_distribution(&mut table, OpLabel::All, MetricName::FlowTime, &times);
@@ -114,7 +114,7 @@ impl<'a> FlowTrials<'a> {
         for (position, location) in case.locations.iter().enumerate() {
             let mut table = ScopeTable::new(case, self.scope().at(&location.name), self.sample);
             let outcomes = per_trial(&self.tallies, |tally| tally.locations[position]);
-            self.add_broken(&mut table, &outcomes);
+            self.add_failed(&mut table, &outcomes);
             rows.extend(table.into_rows());
         }
         rows
@@ -138,26 +138,26 @@ impl<'a> FlowTrials<'a> {
 
             let sample = self.sample.during(seconds / measured).in_stage(phase.stage);
             let mut table = ScopeTable::new(case, self.scope().in_phase(phase), sample);
-            self.add_broken(&mut table, &outcomes);
+            self.add_failed(&mut table, &outcomes);
             rows.extend(table.into_rows());
         }
         rows
     }
 
     /// Adds the share of broken flows, and its parts by cause; nothing if no flow can break.
-    fn add_broken(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
+    fn add_failed(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
         if self.causes.is_empty() {
             return;
         }
 
-        let broken = per_trial(trials, |trial| (trial.all_broken(), trial.count()));
-        table.add_share(Measure::FLOW_FAILURES, &broken);
+        let failed = per_trial(trials, |trial| (trial.all_failed(), trial.count()));
+        table.add_share(Measure::FLOW_FAILURES, &failed);
 
         for &cause in &self.causes {
-            let broken = per_trial(trials, |trial| {
-                (trial.broken[cause as usize], trial.count())
+            let failed = per_trial(trials, |trial| {
+                (trial.failed[cause as usize], trial.count())
             });
-            table.add_share(Measure::flow_failures_by(cause), &broken);
+            table.add_share(Measure::flow_failures_by(cause), &failed);
         }
     }
 }

@@ -37,6 +37,8 @@ fn add_guarantee(
     };
 
     let index = guarantee as usize;
-    let violated = per_trial(trials, |trial| (trial.broken[index], trial.judged[index]));
+    let violated = per_trial(trials, |trial| {
+        (trial.violated[index], trial.checked[index])
+    });
     table.add_share(Measure::rate(op, metric), &violated);
 }

@@ -9,22 +9,22 @@ use crate::trials::per_trial;
 
 /// Adds how the versions that an operation returned compare with the commits.
 pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, tallies: &[&LocationTally]) {
-    let verdicts = per_trial(tallies, |tally| tally.op(op).judged);
+    let verdicts = per_trial(tallies, |tally| tally.op(op).checked);
 
-    let stale = per_trial(&verdicts, |judged| (judged.stale, judged.reads));
+    let stale = per_trial(&verdicts, |checked| (checked.stale, checked.reads));
     table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
 
-    let ahead = per_trial(&verdicts, |judged| (judged.ahead, judged.reads));
+    let ahead = per_trial(&verdicts, |checked| (checked.ahead, checked.reads));
     table.add_share(Measure::rate(op, MetricName::AheadRate), &ahead);
 
-    let behind = per_trial(&verdicts, |judged| (judged.behind, judged.reads));
+    let behind = per_trial(&verdicts, |checked| (checked.behind, checked.reads));
     table.add_per_operation(Measure::mean(op, MetricName::Behind), &behind);
 }
 
 /// Adds the share of reads that found no value.
 pub(super) fn add_not_found(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let not_found = per_trial(tallies, |tally| {
-        (tally.not_found, tally.all.op(OpKind::Read).judged.reads)
+        (tally.not_found, tally.all.op(OpKind::Read).checked.reads)
     });
     table.add_share(
         Measure::rate(OpKind::Read, MetricName::NotFound),

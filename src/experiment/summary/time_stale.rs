@@ -60,7 +60,7 @@ pub(super) fn add_staleness_window(
 
 /// The number of reads, probes and followed writes that could have shown an old value.
 fn observations(tally: &LocationTally) -> u64 {
-    let reads = tally.op(OpKind::Read).judged.reads + tally.op(OpKind::Update).judged.reads;
+    let reads = tally.op(OpKind::Read).checked.reads + tally.op(OpKind::Update).checked.reads;
     let probes: u64 = tally.probes.iter().flatten().map(|fresh| fresh.of).sum();
     let followed = &tally.stale_times.sample;
 

@@ -35,9 +35,9 @@ fn count_changes(case: &Case, trial: &Observations, [first, second]: [ItemKey; 2
 
 /// The number of flows for which the step at this position succeeded.
 fn flows_beyond(tally: &FlowTally, step: usize) -> u64 {
-    let broken_later: u64 = tally.steps[step + 1..]
+    let failed_later: u64 = tally.steps[step + 1..]
         .iter()
-        .flat_map(|step| step.broken)
+        .flat_map(|step| step.failed)
         .sum();
-    tally.outcomes().intact + broken_later
+    tally.outcomes().intact + failed_later
 }

@@ -138,7 +138,7 @@ pub(crate) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
 fn oldest_read(namespace: &Namespace, tally: &LocationTally) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {
-        oldest = oldest.max(tally.op(op).judged.max_overdue);
+        oldest = oldest.max(tally.op(op).checked.max_overdue);
     }
 
     for (delay, probes) in namespace.visibility.delays.iter().zip(&tally.probes) {

@@ -5,7 +5,7 @@ use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::{Case, Namespace};
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::oracle::{Cause, ResponseSource};
 use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
 
 use super::holdings::{Miss, ReplicaReceipt};
@@ -24,7 +24,7 @@ pub struct ReadHistory {
     pub(crate) trace_id: RequestTrace,
     pub(crate) served: ServingLocation,
     /// The source of the answer: cache, fetch or coalesced fetch.
-    pub(crate) source: AnswerSource,
+    pub(crate) source: ResponseSource,
     /// The returned value.
     pub(crate) snapshot: Snapshot,
     /// The cause of staleness.
@@ -116,9 +116,9 @@ impl ReadHistory {
         let served = ServingLocation::new(read, value.request, steps);
         let mut value_path = ValuePath::new(namespace, &served, value, steps);
         keep_first(
-            &mut value_path.answers,
-            |answer| answer.replica,
-            required.answers,
+            &mut value_path.responses,
+            |response| response.replica,
+            required.responses,
         );
 
         let numbers = VersionNumbers::new(case, read.namespace, history, &of_key);

@@ -2,10 +2,10 @@
 //! did not.
 
 use edgelag_base::{Time, Version};
-use edgelag_model::case::{Break, Case};
+use edgelag_model::case::{Case, FlowFailure};
 use edgelag_scenario::SingleCase;
 use edgelag_sim::counters::FaultPeriod;
-use edgelag_sim::{BrokenFlow, History, Record, trace_key_until};
+use edgelag_sim::{FailedFlow, History, Record, trace_key_until};
 
 use super::facts::ReadHistory;
 use super::failed_read::{ActiveFault, active_during};
@@ -78,7 +78,7 @@ impl FlowExplanation {
     pub(super) fn new(evidence: Evidence, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
-        let violated = if flow.cause == Break::Error {
+        let violated = if flow.cause == FlowFailure::Error {
             None
         } else {
             evidence.case.flows[flow.flow].steps[last_step].requirement
@@ -97,7 +97,7 @@ impl FlowExplanation {
             // Both steps saw the same change.
             _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
             // Whichever commits first replaces the required version.
-            Some(change) if flow.cause == Break::TooNew => (
+            Some(change) if flow.cause == FlowFailure::TooNew => (
                 Candidates::Versions(&change.of_earlier_key),
                 Candidates::VersionsOrLater(&change.of_last_key),
             ),
@@ -105,7 +105,7 @@ impl FlowExplanation {
                 Candidates::Versions(&change.of_earlier_key),
                 Candidates::Versions(&change.of_last_key),
             ),
-            None if flow.cause == Break::TooNew => {
+            None if flow.cause == FlowFailure::TooNew => {
                 let newer = Candidates::NewerThan(seen[0]);
                 (newer, newer)
             }
@@ -115,7 +115,7 @@ impl FlowExplanation {
         let mut last = StepFacts::new(evidence, flow, last_step, of_last);
 
         match flow.cause {
-            Break::TooNew => earlier.explain_staleness(evidence),
+            FlowFailure::TooNew => earlier.explain_staleness(evidence),
             _ => last.explain_staleness(evidence),
         }
         FlowExplanation {
@@ -127,7 +127,7 @@ impl FlowExplanation {
     }
 
     /// What the trial has recorded of the flow.
-    pub fn flow(&self) -> &BrokenFlow {
+    pub fn flow(&self) -> &FailedFlow {
         &self.pick.record
     }
 
@@ -140,7 +140,7 @@ impl FlowExplanation {
     pub(crate) fn is_behind(&self, step: usize) -> bool {
         match (&self.earlier, self.flow().cause) {
             (None, _) => false,
-            (Some(earlier), Break::TooNew) => step == earlier.step,
+            (Some(earlier), FlowFailure::TooNew) => step == earlier.step,
             (Some(_), _) => step == self.last.step,
         }
     }
@@ -154,7 +154,7 @@ impl FlowExplanation {
 impl StepFacts {
     fn new(
         evidence: Evidence,
-        flow: &BrokenFlow,
+        flow: &FailedFlow,
         step: usize,
         candidates: Candidates,
     ) -> StepFacts {

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use edgelag_base::{Duration, FlowIx};
-use edgelag_model::case::Break;
-use edgelag_sim::BrokenFlow;
+use edgelag_model::case::FlowFailure;
+use edgelag_sim::FailedFlow;
 use edgelag_sim::counters::FlowTally;
 
 use super::selection::{ReadSelector, weighted_median};
@@ -13,7 +13,7 @@ use super::selection::{ReadSelector, weighted_median};
 #[derive(Clone, Debug)]
 pub struct SelectedFlow {
     /// What the trial has recorded of it.
-    pub(crate) record: BrokenFlow,
+    pub(crate) record: FailedFlow,
     /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
     pub(crate) is_nearest: bool,
     /// The number of flows that it was selected from; of a sample, those that it stands for.
@@ -21,12 +21,12 @@ pub struct SelectedFlow {
 }
 
 /// The client with the greatest share of broken flows; `None` if none broke.
-pub(super) fn most_broken(tallies: &[FlowTally]) -> Option<FlowIx> {
+pub(super) fn most_failed(tallies: &[FlowTally]) -> Option<FlowIx> {
     let mut shares = Vec::new();
     for (position, tally) in tallies.iter().enumerate() {
         let outcomes = tally.outcomes();
-        if outcomes.all_broken() > 0 {
-            let share = outcomes.all_broken() as f64 / outcomes.count() as f64;
+        if outcomes.all_failed() > 0 {
+            let share = outcomes.all_failed() as f64 / outcomes.count() as f64;
             shares.push((FlowIx::from_position(position), share));
         }
     }
@@ -38,11 +38,11 @@ pub(super) fn most_broken(tallies: &[FlowTally]) -> Option<FlowIx> {
 /// Selects from the broken flows of a client: the one nearest to the time of `selector`, or else a
 /// typical one for each cause, the most frequent cause first.
 pub(super) fn pick_flows(
-    broken: &[BrokenFlow],
+    failed: &[FailedFlow],
     client: FlowIx,
     selector: &ReadSelector,
 ) -> Vec<SelectedFlow> {
-    let mut matching: Vec<&BrokenFlow> = broken
+    let mut matching: Vec<&FailedFlow> = failed
         .iter()
         .filter(|flow| flow.flow == client && flow.weight > 0 && is_covered(flow, selector))
         .collect();
@@ -64,7 +64,7 @@ pub(super) fn pick_flows(
 
     matching.sort_by_key(|flow| lateness(flow));
     let mut picks = Vec::new();
-    for cause in Break::ALL {
+    for cause in FlowFailure::ALL {
         let mut with_cause = matching.clone();
         with_cause.retain(|flow| flow.cause == cause);
         if !with_cause.is_empty() {
@@ -81,7 +81,7 @@ pub(super) fn pick_flows(
 }
 
 /// Whether one of the steps of a flow has the selected namespace, location and key.
-fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
+fn is_covered(flow: &FailedFlow, selector: &ReadSelector) -> bool {
     flow.attempts
         .iter()
         .flatten()
@@ -89,6 +89,6 @@ fn is_covered(flow: &BrokenFlow, selector: &ReadSelector) -> bool {
 }
 
 /// For how long the version had been replaced that a flow needed, or else that it got.
-fn lateness(flow: &BrokenFlow) -> Option<Duration> {
+fn lateness(flow: &FailedFlow) -> Option<Duration> {
     flow.keep_needed.or_else(|| flow.last().overdue())
 }

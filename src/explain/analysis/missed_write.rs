@@ -32,7 +32,7 @@ pub struct MissedWrite {
 /// do not count.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequiredReplies {
-    pub(super) answers: Option<u16>,
+    pub(super) responses: Option<u16>,
     acknowledgments: Option<u16>,
 }
 
@@ -42,7 +42,7 @@ impl RequiredReplies {
             && let Some(sizes) = quorum.sizes()
         {
             return RequiredReplies {
-                answers: Some(sizes.r),
+                responses: Some(sizes.r),
                 acknowledgments: Some(sizes.w),
             };
         }
@@ -50,7 +50,7 @@ impl RequiredReplies {
         let path = format!("namespace.{}.replication", quoted(&namespace.name));
         match single_case.read(&path) {
             Some(ReplicationSpec::Stores(stores)) => RequiredReplies {
-                answers: None,
+                responses: None,
                 acknowledgments: match stores.ack {
                     Ack::First => Some(1),
                     Ack::K(some) => Some(some),

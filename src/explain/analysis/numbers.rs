@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{NamespaceIx, Version};
 use edgelag_model::case::Case;
-use edgelag_sim::oracle::Place;
+use edgelag_sim::oracle::Ordinal;
 use edgelag_sim::{History, Record};
 
 /// The numbers by which a story calls the versions of its key: 0 for the initial value, then 1, 2,
@@ -13,7 +13,7 @@ use edgelag_sim::{History, Record};
 #[derive(Clone, Debug, Default)]
 pub struct VersionNumbers {
     /// The places of all writes in ascending order; empty unless clocks order them.
-    places: Vec<Place>,
+    ordinals: Vec<Ordinal>,
     by_stamp: FxHashMap<u32, u32>,
 }
 
@@ -31,25 +31,26 @@ impl VersionNumbers {
 
         // Writes that failed before a replica accepted them have no version.
         let with_version = of_key.iter().filter(|record| record.version().number() > 0);
-        let mut places: Vec<Place> = with_version.map(|record| history.place(record)).collect();
-        places.sort_unstable();
-        places.dedup();
+        let mut ordinals: Vec<Ordinal> =
+            with_version.map(|record| history.ordinal(record)).collect();
+        ordinals.sort_unstable();
+        ordinals.dedup();
 
-        let stamps = places.iter().map(|place| place.number());
+        let stamps = ordinals.iter().map(|ordinal| ordinal.number());
         let by_stamp = stamps.zip(1..).collect();
-        VersionNumbers { places, by_stamp }
+        VersionNumbers { ordinals, by_stamp }
     }
 
     /// The number of a version. A greater number is newer.
     pub fn of(&self, version: Version) -> u32 {
-        if self.places.is_empty() {
+        if self.ordinals.is_empty() {
             return version.number();
         }
         match self.by_stamp.get(&version.number()) {
             Some(&number) => number,
             None => self
-                .places
-                .partition_point(|&one| one < Place::from_version(version))
+                .ordinals
+                .partition_point(|&one| one < Ordinal::from_version(version))
                 as u32,
         }
     }
@@ -64,16 +65,16 @@ impl VersionNumbers {
     /// # Panics
     /// Clocks order the writes, and no version has this number.
     pub fn in_history(&self, number: u32) -> u32 {
-        if self.places.is_empty() || number == 0 {
+        if self.ordinals.is_empty() || number == 0 {
             return number;
         }
-        self.places[number as usize - 1].number()
+        self.ordinals[number as usize - 1].number()
     }
 
     /// If replicas discard a version: the number of the older version with a later time stamp.
     pub(crate) fn superseding(&self, version: Version) -> Option<u32> {
         let number = *self.by_stamp.get(&version.number())?;
-        let stamp = self.places[number as usize - 1].superseded_by()?;
+        let stamp = self.ordinals[number as usize - 1].superseded_by()?;
         self.by_stamp.get(&stamp).copied()
     }
 }

@@ -12,7 +12,7 @@ use super::error::WhyError;
 use super::explanation::{Explanation, TrialContext};
 use super::failed_read::FailedRead;
 use super::flow_explanation::{Evidence, FlowExplanation};
-use super::flow_selection::{SelectedFlow, most_broken, pick_flows};
+use super::flow_selection::{SelectedFlow, most_failed, pick_flows};
 use super::query::WhyQuery;
 use super::selection::{ReadSelector, SelectedRead, Selection, pick};
 
@@ -43,7 +43,7 @@ pub struct RecordedTrial<'a> {
 #[derive(Clone, Debug)]
 pub(crate) enum Finding {
     /// Broken flows of one client; at least one.
-    Broken(Vec<SelectedFlow>),
+    FailedFlows(Vec<SelectedFlow>),
     /// Stale reads; at least one.
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is fresh.
@@ -75,7 +75,7 @@ impl<'a> RecordedTrial<'a> {
         let mut first_stale = None;
         for position in positions.skip(1) {
             match recorded.finding {
-                Finding::Broken(_) => break,
+                Finding::FailedFlows(_) => break,
                 Finding::Stale(_) => first_stale = first_stale.or(Some(recorded.position)),
                 _ => {}
             }
@@ -89,7 +89,7 @@ impl<'a> RecordedTrial<'a> {
 
         if let Some(position) = first_stale
             && position != recorded.position
-            && !matches!(recorded.finding, Finding::Broken(_))
+            && !matches!(recorded.finding, Finding::FailedFlows(_))
         {
             drop(recorded);
             recorded = RecordedTrial::for_case(scenario, position, query)?;
@@ -130,14 +130,14 @@ impl<'a> RecordedTrial<'a> {
             flows.clear();
         }
 
-        let client = named_flow.or_else(|| most_broken(&flows));
+        let client = named_flow.or_else(|| most_failed(&flows));
         let mut finding = find_flows(&history, client, &selector)
             .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
 
         let usual_count = if query.each_cause { usize::MAX } else { 1 };
         let count = query.count.unwrap_or(usual_count).max(1);
         match &mut finding {
-            Finding::Broken(picks) => picks.truncate(count),
+            Finding::FailedFlows(picks) => picks.truncate(count),
             Finding::Stale(picks) => picks.truncate(count),
             _ => {}
         }
@@ -178,7 +178,7 @@ impl<'a> RecordedTrial<'a> {
 
     /// The story of each selected broken flow. Each repeats the trial if one of its reads is stale.
     pub fn explain_flows(&self) -> Vec<FlowExplanation> {
-        let Finding::Broken(picks) = &self.finding else {
+        let Finding::FailedFlows(picks) = &self.finding else {
             return Vec::new();
         };
         let evidence = Evidence {
@@ -235,11 +235,11 @@ fn find_flows(
     client: Option<FlowIx>,
     selector: &ReadSelector,
 ) -> Option<Finding> {
-    let picks = pick_flows(&history.broken_flows, client?, selector);
+    let picks = pick_flows(&history.failed_flows, client?, selector);
     if picks.is_empty() {
         return None;
     }
-    Some(Finding::Broken(picks))
+    Some(Finding::FailedFlows(picks))
 }
 
 fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {

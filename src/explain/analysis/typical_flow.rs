@@ -8,7 +8,7 @@ use edgelag_sim::counters::FaultPeriod;
 use edgelag_sim::record_trial_until;
 
 use super::flow_explanation::{Evidence, FlowExplanation};
-use super::flow_selection::{most_broken, pick_flows};
+use super::flow_selection::{most_failed, pick_flows};
 use super::selection::ReadSelector;
 
 /// The explanation may simulate this share of the operations of the run.
@@ -20,7 +20,7 @@ const RUNS: f64 = 2.0;
 
 /// A finished trial in which flows broke.
 #[derive(Clone, Debug)]
-pub(crate) struct BreakingTrial {
+pub(crate) struct FailingTrial {
     /// The label of the case.
     case: String,
     /// The number of the trial.
@@ -39,9 +39,9 @@ pub(crate) struct TypicalFlow {
     pub(crate) explanation: FlowExplanation,
 }
 
-impl BreakingTrial {
+impl FailingTrial {
     /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
-    pub(crate) fn new(outcome: &CaseTrials) -> Option<BreakingTrial> {
+    pub(crate) fn new(outcome: &CaseTrials) -> Option<FailingTrial> {
         let has_merging = outcome
             .case
             .namespaces
@@ -56,8 +56,8 @@ impl BreakingTrial {
             .iter()
             .zip(&outcome.numbers)
             .find_map(|(observations, &trial)| {
-                Some(BreakingTrial {
-                    flow: most_broken(&observations.flows)?,
+                Some(FailingTrial {
+                    flow: most_failed(&observations.flows)?,
                     case: outcome.case.label.clone(),
                     trial,
                     faults: observations.faults.clone(),
@@ -85,7 +85,7 @@ impl BreakingTrial {
         };
 
         let history = record_trial_until(case, self.trial, until);
-        let picks = pick_flows(&history.broken_flows, self.flow, &ReadSelector::default());
+        let picks = pick_flows(&history.failed_flows, self.flow, &ReadSelector::default());
         let evidence = Evidence {
             case,
             single_case: &scenario.single_case(position),

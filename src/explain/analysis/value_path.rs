@@ -4,7 +4,7 @@ use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::cache::Snapshot;
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::Message;
-use edgelag_sim::oracle::AnswerSource;
+use edgelag_sim::oracle::ResponseSource;
 use edgelag_sim::{Payload, RequestTrace, Step, StepKind, Tier};
 
 use super::routing::ServingLocation;
@@ -28,7 +28,7 @@ pub struct ValuePath {
     pub(crate) upper_failed: bool,
     /// The replica answers that the coordinator had received, in order; empty if it holds the value
     /// itself.
-    pub answers: Vec<ReplicaAnswer>,
+    pub responses: Vec<ReplicaResponse>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -48,7 +48,7 @@ pub struct CacheEntry {
 
 /// The answer of a replica to a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ReplicaAnswer {
+pub struct ReplicaResponse {
     /// The number of the replica.
     pub(crate) replica: ReplicaIx,
     /// The location of the replica.
@@ -77,7 +77,7 @@ pub(super) struct ServedValue {
     pub(super) request: RequestTrace,
     /// The number of the sub-cache that it reached.
     pub(super) sub: u16,
-    pub(super) source: AnswerSource,
+    pub(super) source: ResponseSource,
     pub(super) snapshot: Snapshot,
 }
 
@@ -101,13 +101,13 @@ impl ValuePath {
         if let Some(origin) = path.origin {
             path.replied = find_reply(steps, origin, value.snapshot);
             let until = path.replied.map_or(served.left, |reply| reply.sent);
-            path.answers = find_answers(steps, origin, until);
+            path.responses = find_responses(steps, origin, until);
 
             // If neither has the value, a cache on the way has answered with that of another fetch.
             let returned = value.snapshot.version.number();
-            let has_value = |answer: &ReplicaAnswer| answer.version.number() == returned;
-            if path.replied.is_none() && !path.answers.iter().any(has_value) {
-                path.answers.clear();
+            let has_value = |response: &ReplicaResponse| response.version.number() == returned;
+            if path.replied.is_none() && !path.responses.iter().any(has_value) {
+                path.responses.clear();
             }
         }
         path
@@ -147,13 +147,13 @@ impl ValuePath {
         steps: &[Step],
     ) {
         match value.source {
-            AnswerSource::Hit | AnswerSource::Revalidating | AnswerSource::StaleIfError => {
+            ResponseSource::Hit | ResponseSource::Revalidating | ResponseSource::StaleIfError => {
                 let is_this_cache =
                     |tier, at, sub| (tier, at, sub) == (first, served.at, value.sub);
                 let mut entry = find_entry(steps, value.snapshot, served.left, is_this_cache);
 
                 // The refresh may have stored the same value again while the answer traveled.
-                if value.source == AnswerSource::Revalidating
+                if value.source == ResponseSource::Revalidating
                     && let Some(begun) = find_start(steps, value.request)
                 {
                     let before = begun.earlier_by(Duration::from_nanos(1));
@@ -162,11 +162,11 @@ impl ValuePath {
                 self.set_entry(first, entry);
                 self.origin = entry.and_then(|entry| entry.by);
             }
-            AnswerSource::Coalesced => {
+            ResponseSource::Coalesced => {
                 self.joined = find_joined_fetch(steps, value.request, first);
                 self.origin = self.joined.or(Some(value.request));
             }
-            AnswerSource::Fetched => self.origin = Some(value.request),
+            ResponseSource::Fetched => self.origin = Some(value.request),
         }
     }
 
@@ -279,8 +279,8 @@ fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Optio
 }
 
 /// The answers of replicas to a request that had arrived at time `by`.
-fn find_answers(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaAnswer> {
-    let mut answers: Vec<ReplicaAnswer> = steps
+fn find_responses(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaResponse> {
+    let mut responses: Vec<ReplicaResponse> = steps
         .iter()
         .filter_map(|step| match step.what {
             StepKind::Sent {
@@ -294,7 +294,7 @@ fn find_answers(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaAn
                         read_at,
                     }),
                 ..
-            } if trace_id == origin && arrived <= by => Some(ReplicaAnswer {
+            } if trace_id == origin && arrived <= by => Some(ReplicaResponse {
                 replica,
                 at,
                 version,
@@ -305,6 +305,6 @@ fn find_answers(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaAn
         })
         .collect();
 
-    answers.sort_by_key(|answer| answer.arrived);
-    answers
+    responses.sort_by_key(|response| response.arrived);
+    responses
 }

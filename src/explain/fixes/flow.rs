@@ -8,10 +8,10 @@ use itertools::Itertools;
 use toml::{Table, Value};
 
 use edgelag_base::{Duration, FlowIx};
-use edgelag_model::case::{Break, Case, Flow, FlowStep};
+use edgelag_model::case::{Case, Flow, FlowFailure, FlowStep};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::quoted;
-use edgelag_sim::{BrokenFlow, History};
+use edgelag_sim::{FailedFlow, History};
 
 use super::candidate::{Candidate, Change, Fix, spoken, written};
 use super::namespace::{self, Symptom};
@@ -26,7 +26,7 @@ const LONGEST_BACKOFF: Duration = Duration::from_nanos(20_000_000_000);
 const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
 
 /// The causes that waiting can remove.
-const TOO_EARLY: [Break; 2] = [Break::TooOld, Break::ReadYourWrites];
+const TOO_EARLY: [FlowFailure; 2] = [FlowFailure::TooOld, FlowFailure::ReadYourWrites];
 
 /// The candidates for the causes for which a flow fails in a trial.
 pub(super) fn candidates(
@@ -34,7 +34,7 @@ pub(super) fn candidates(
     history: &History,
     flow: FlowIx,
 ) -> Vec<Candidate> {
-    let failures = history.broken_flows.iter().filter(|it| it.flow == flow);
+    let failures = history.failed_flows.iter().filter(|it| it.flow == flow);
     let failing = FailingFlow {
         context,
         history,
@@ -51,13 +51,13 @@ pub(super) fn candidates(
         changes.extend(failing.wait_before_read());
         combinations = failing.combinations();
     }
-    if failing.has(&[Break::TooNew]) {
+    if failing.has(&[FlowFailure::TooNew]) {
         changes.extend(failing.keep(Duration::ZERO));
     }
     changes.extend(failing.changes_of_namespaces());
     // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a
     // cache only after a whole TTL.
-    if failing.has(&TOO_EARLY) || failing.has(&[Break::Error]) {
+    if failing.has(&TOO_EARLY) || failing.has(&[FlowFailure::Error]) {
         changes.push(failing.retries());
     }
 
@@ -70,7 +70,7 @@ struct FailingFlow<'a> {
     context: &'a TrialContext<'a>,
     history: &'a History,
     flow: &'a Flow,
-    failures: Vec<&'a BrokenFlow>,
+    failures: Vec<&'a FailedFlow>,
 }
 
 impl FailingFlow<'_> {
@@ -78,11 +78,11 @@ impl FailingFlow<'_> {
         self.context.case
     }
 
-    fn has(&self, causes: &[Break]) -> bool {
+    fn has(&self, causes: &[FlowFailure]) -> bool {
         self.failures.iter().any(|it| causes.contains(&it.cause))
     }
 
-    fn fails_at(&self, step: usize, causes: &[Break]) -> bool {
+    fn fails_at(&self, step: usize, causes: &[FlowFailure]) -> bool {
         let mut at_step = self.failures.iter().filter(|it| it.last_step() == step);
         at_step.any(|it| causes.contains(&it.cause))
     }
@@ -196,7 +196,7 @@ impl FailingFlow<'_> {
     }
 
     /// Gives these steps the same `after`.
-    fn wait(&self, steps: &[(&Flow, usize)], place: &'static str) -> Option<Change> {
+    fn wait(&self, steps: &[(&Flow, usize)], path: &'static str) -> Option<Change> {
         let current = steps
             .iter()
             .map(|&(flow, index)| mean_wait(&flow.steps[index]))
@@ -208,7 +208,7 @@ impl FailingFlow<'_> {
 
         Some(self.longer(current, self.ample_wait(), move |time| {
             Fix::new(
-                format!("wait {} {place}", spoken(time)),
+                format!("wait {} {path}", spoken(time)),
                 assign(&keys, &written(time)),
             )
         }))
@@ -216,8 +216,9 @@ impl FailingFlow<'_> {
 
     /// Repeats the steps that fail.
     fn retries(&self) -> Change {
-        let steps = (0..self.flow.steps.len())
-            .filter(|&it| self.fails_at(it, &TOO_EARLY) || self.fails_at(it, &[Break::Error]));
+        let steps = (0..self.flow.steps.len()).filter(|&it| {
+            self.fails_at(it, &TOO_EARLY) || self.fails_at(it, &[FlowFailure::Error])
+        });
         let keys: Vec<_> = steps.map(|it| step_key(self.flow, it, "retries")).collect();
 
         self.longer(Duration::ZERO, self.ample_wait().half(), move |backoff| {
@@ -267,7 +268,9 @@ impl FailingFlow<'_> {
                 behind.insert(read.step.namespace);
             }
             // A version is too new because the earlier step saw an old one.
-            if read.earlier.kind == OpKind::Read && self.fails_at(read.index, &[Break::TooNew]) {
+            if read.earlier.kind == OpKind::Read
+                && self.fails_at(read.index, &[FlowFailure::TooNew])
+            {
                 behind.insert(read.earlier.namespace);
             }
         }

@@ -1,7 +1,7 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, Figure, MetricName, Period, Selection, Threshold};
+use edgelag_model::case::{Case, Metric, MetricName, Period, Selection, Threshold};
 
 use crate::analysis::ReadHistory;
 
@@ -12,9 +12,9 @@ pub struct Target(Selection);
 impl Target {
     pub(super) fn for_read(case: &Case, read: &ReadHistory) -> Target {
         let selection = Selection::new(if read.cause.is_loss() {
-            Figure::LostWrites
+            Metric::LostWrites
         } else {
-            Figure::StaleRate
+            Metric::StaleRate
         });
         if case.namespaces.len() == 1 {
             return Target::new(case, selection);
@@ -26,7 +26,7 @@ impl Target {
     }
 
     pub(super) fn for_flow(case: &Case, flow: FlowIx) -> Target {
-        let selection = Selection::new(Figure::FlowFailures);
+        let selection = Selection::new(Metric::FlowFailures);
         if case.flows.len() == 1 {
             return Target::new(case, selection);
         }
@@ -43,7 +43,7 @@ impl Target {
 
     /// Whether it counts failed flows.
     pub fn is_of_flows(&self) -> bool {
-        self.0.figure.is_of_flows()
+        self.0.metric.is_of_flows()
     }
 
     /// Its metric as thresholds write it, such as `stale_rate{namespace="kv"}`.
@@ -59,7 +59,7 @@ impl Target {
             labels.push(r#"during="*""#.to_owned());
         }
 
-        let metric = self.0.figure.name();
+        let metric = self.0.metric.name();
         if labels.is_empty() {
             return metric;
         }
@@ -70,7 +70,7 @@ impl Target {
     pub fn is_subject_of(&self, threshold: &Threshold) -> bool {
         let selection = &threshold.selection;
         let is_of_old_values = matches!(
-            selection.figure.main_measure().metric,
+            selection.metric.main_measure().metric,
             MetricName::StaleRate
                 | MetricName::Staleness
                 | MetricName::Behind
@@ -80,7 +80,7 @@ impl Target {
                 | MetricName::MonotonicReadsViolations
         );
         let is_same_kind = if self.is_of_flows() {
-            selection.figure.counts_broken_flows()
+            selection.metric.counts_failed_flows()
         } else {
             is_of_old_values
         };

@@ -1,7 +1,7 @@
 //! Names of the keys and steps of a broken flow, as they appear in sentences.
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Break, Case, Flow, FlowStep};
+use edgelag_model::case::{Case, Flow, FlowFailure, FlowStep};
 use edgelag_sim::Record;
 
 use crate::analysis::{DecisiveWrite, FlowExplanation, StepFacts};
@@ -23,7 +23,7 @@ impl<'a> FlowContext<'a> {
         &self.case.flows[self.facts.flow().flow]
     }
 
-    pub(super) fn cause(&self) -> Break {
+    pub(super) fn cause(&self) -> FlowFailure {
         self.facts.flow().cause
     }
 

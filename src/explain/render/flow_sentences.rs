@@ -1,13 +1,13 @@
 //! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
 
 use edgelag_base::Duration;
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
 
 use super::flow_context::FlowContext;
 use super::not_stale::{failure_reason, fault_sentence};
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and, version_name};
-use super::sentences::{cache_answer_sentence, way_of_the_old_value};
+use super::sentences::{cache_response_sentence, way_of_the_old_value};
 use crate::analysis::{DecisiveWrite, StepFacts};
 
 /// The most attempts whose times are listed.
@@ -41,8 +41,8 @@ fn problem(context: &FlowContext) -> String {
     let number = earlier.step + 1;
 
     match context.cause() {
-        Break::TooNew => format!("needs a version of {key} that is no longer kept"),
-        Break::ReadYourWrites => format!("does not find what step {number} wrote"),
+        FlowFailure::TooNew => format!("needs a version of {key} that is no longer kept"),
+        FlowFailure::ReadYourWrites => format!("does not find what step {number} wrote"),
         _ if context.has_two_keys() => {
             format!(
                 "finds a version of {key} that is too old for {}",
@@ -81,7 +81,10 @@ pub(super) fn sentences(context: &FlowContext) -> Vec<String> {
 /// Who wrote the decisive versions, and when; nothing if a step of the flow did, or none matters.
 fn write_sentences(context: &FlowContext) -> Vec<String> {
     let mut sentences = Vec::new();
-    if matches!(context.cause(), Break::Error | Break::ReadYourWrites) {
+    if matches!(
+        context.cause(),
+        FlowFailure::Error | FlowFailure::ReadYourWrites
+    ) {
         return sentences;
     }
 
@@ -199,7 +202,7 @@ fn verdict(context: &FlowContext) -> Vec<String> {
 
     let needed = if context.has_two_keys() {
         match (context.cause(), last.write) {
-            (Break::TooNew, _) => {
+            (FlowFailure::TooNew, _) => {
                 format!("{key} as it was before the change, to match {seen} of {other}")
             }
             (_, Some(write)) => {
@@ -292,17 +295,17 @@ fn why_it_missed(context: &FlowContext, step: &StepFacts) -> Vec<String> {
     )];
     let read = ReadContext::new(context.case, stale);
     sentences.extend(way_of_the_old_value(&read, Vec::new()));
-    sentences.extend(cache_answer_sentence(&read));
+    sentences.extend(cache_response_sentence(&read));
     sentences
 }
 
 fn not_yet_written(context: &FlowContext, step: &StepFacts, write: DecisiveWrite) -> String {
-    let judgment = match context.cause() {
-        Break::TooNew => "The read came before the write",
+    let verdict = match context.cause() {
+        FlowFailure::TooNew => "The read came before the write",
         _ => "The read came too early",
     };
     format!(
-        "{judgment}: {} of {} committed {} after it began.",
+        "{verdict}: {} of {} committed {} after it began.",
         version_name(&step.numbers, write.record.version()),
         context.key(step.step),
         format_duration(write.committed.since(step.operation.begun))

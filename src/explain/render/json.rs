@@ -147,7 +147,7 @@ fn read_entry(case: &Case, read: &Explanation) -> Value {
 }
 
 fn replica_entry(context: &ReadContext, holder: &ReplicaReceipt) -> Value {
-    let went_back = holder.setback.map(|setback| {
+    let regressed = holder.setback.map(|setback| {
         json!({
             "at_ns": setback.to.since.signed_nanos(),
             "from": setback.from.number(),
@@ -159,7 +159,7 @@ fn replica_entry(context: &ReadContext, holder: &ReplicaReceipt) -> Value {
         "replica": context.location_name(holder.at),
         "since_ns": holder.since().map(Time::signed_nanos),
         "version": holder.first.map(|first| first.version.number()),
-        "went_back": went_back,
+        "regressed": regressed,
     })
 }
 
@@ -198,7 +198,7 @@ fn detour_entry(context: &ReadContext, detour: &Redirection) -> Value {
 fn probe_entry(context: &ReadContext, probe: &HypotheticalRead) -> Value {
     json!({
         "location": context.location_name(probe.location),
-        "behind": probe.result.map(|answer| answer.verdict.behind),
-        "version": probe.result.map(|answer| answer.version.number()),
+        "behind": probe.result.map(|response| response.verdict.behind),
+        "version": probe.result.map(|response| response.version.number()),
     })
 }

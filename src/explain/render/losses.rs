@@ -141,7 +141,10 @@ pub(super) fn setback_sentences(context: &ReadContext) -> Vec<String> {
     let path = &facts.value_path;
     let was_read = |holder: &ReplicaReceipt| {
         path.replied.is_some_and(|reply| reply.at == holder.at)
-            || path.answers.iter().any(|one| one.replica == holder.replica)
+            || path
+                .responses
+                .iter()
+                .any(|one| one.replica == holder.replica)
     };
 
     // Later overwrites have nothing to do with the read. Later losses end the story of the write.

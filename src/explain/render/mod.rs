@@ -18,7 +18,7 @@ mod terminal;
 mod typical;
 
 pub use fixes::{FixComparison, RejectedFix, TestedFix};
-pub(crate) use not_stale::{without_broken_flows, without_stale_reads};
+pub(crate) use not_stale::{without_failed_flows, without_stale_reads};
 pub use typical::TypicalStory;
 
 use edgelag_experiment::Status;

@@ -19,7 +19,7 @@ pub(crate) fn without_stale_reads(
     trial: &RecordedTrial,
 ) -> String {
     match &trial.finding {
-        Finding::Broken(_) | Finding::Stale(_) => String::new(),
+        Finding::FailedFlows(_) | Finding::Stale(_) => String::new(),
         Finding::Fresh { read, ahead } => fresh_read(trial.case, read, ahead.as_ref()),
         Finding::Failed => failed_read(trial),
         Finding::NoneStale { reads } => {
@@ -91,10 +91,10 @@ pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &Active
 }
 
 /// Says that no flow broke, if the query asked for one; otherwise empty.
-pub(crate) fn without_broken_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
+pub(crate) fn without_failed_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
     let has_flows = !trial.flows.is_empty() && !case.flows.is_empty();
-    if !has_flows || matches!(trial.finding, Finding::Broken(_)) {
+    if !has_flows || matches!(trial.finding, Finding::FailedFlows(_)) {
         return String::new();
     }
 

@@ -9,7 +9,7 @@ use edgelag_sim::{Payload, ReplicaChange, StepKind};
 
 use super::losses::{promotion_sentences, setback_sentences, wrong_clock};
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
-use crate::analysis::{ReadHistory, ReadRule, ReplicaAnswer, Reply, holdings};
+use crate::analysis::{ReadHistory, ReadRule, ReplicaResponse, Reply, holdings};
 
 /// The most replicas or paths that are named individually.
 const MAX_NAMED: usize = 5;
@@ -32,10 +32,10 @@ pub(super) fn response_sentences(context: &ReadContext) -> Vec<String> {
     let mut sentences = Vec::from_iter(read_rule(context));
 
     let path = &context.facts.value_path;
-    if let Some(last) = path.answers.last() {
-        sentences.extend(answers_of_replicas(context, last));
+    if let Some(last) = path.responses.last() {
+        sentences.extend(responses_of_replicas(context, last));
     } else if let Some(reply) = path.replied {
-        sentences.extend(answer_of_coordinator(context, reply));
+        sentences.extend(response_of_coordinator(context, reply));
     }
 
     sentences.extend(revived_value(context));
@@ -159,7 +159,7 @@ fn read_rule(context: &ReadContext) -> Option<String> {
 }
 
 /// For a coordinator that holds the value itself.
-fn answer_of_coordinator(context: &ReadContext, reply: Reply) -> Vec<String> {
+fn response_of_coordinator(context: &ReadContext, reply: Reply) -> Vec<String> {
     let mut sentences = vec![format!(
         "The replica in {} returned {} at {}, {}.",
         context.location_name(reply.at),
@@ -175,12 +175,12 @@ fn answer_of_coordinator(context: &ReadContext, reply: Reply) -> Vec<String> {
 }
 
 /// For a coordinator that asked other replicas, of which `last` answered last.
-fn answers_of_replicas(context: &ReadContext, last: &ReplicaAnswer) -> Vec<String> {
+fn responses_of_replicas(context: &ReadContext, last: &ReplicaResponse) -> Vec<String> {
     let facts = context.facts;
-    let answers = &facts.value_path.answers;
+    let responses = &facts.value_path.responses;
     let returned = context.format_version(facts.snapshot.version);
 
-    let first_sentence = if answers.len() == 1 {
+    let first_sentence = if responses.len() == 1 {
         format!(
             "{} was read from the replica in {} at {}, {}.",
             capitalized(&returned),
@@ -193,7 +193,7 @@ fn answers_of_replicas(context: &ReadContext, last: &ReplicaAnswer) -> Vec<Strin
             at: last.at,
             sent: last.read_at,
         });
-        let described: Vec<String> = answers.iter().map(|one| describe(context, one)).collect();
+        let described: Vec<String> = responses.iter().map(|one| describe(context, one)).collect();
         format!(
             "The coordinator in {} returned {returned} at {}, after the answers from {}.",
             context.location_name(reply.at),
@@ -203,20 +203,20 @@ fn answers_of_replicas(context: &ReadContext, last: &ReplicaAnswer) -> Vec<Strin
     };
 
     let mut sentences = vec![first_sentence];
-    for answer in answers {
-        if answer.read_at >= facts.missed.committed {
-            sentences.extend(late_replica(context, answer.at, answer.read_at));
+    for response in responses {
+        if response.read_at >= facts.missed.committed {
+            sentences.extend(late_replica(context, response.at, response.read_at));
         }
     }
     sentences
 }
 
-fn describe(context: &ReadContext, answer: &ReplicaAnswer) -> String {
+fn describe(context: &ReadContext, response: &ReplicaResponse) -> String {
     format!(
         "{} ({} at {})",
-        context.location_name(answer.at),
-        context.format_version(answer.version),
-        format_time(answer.read_at)
+        context.location_name(response.at),
+        context.format_version(response.version),
+        format_time(response.read_at)
     )
 }
 

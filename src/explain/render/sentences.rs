@@ -4,7 +4,7 @@ use itertools::Itertools;
 
 use edgelag_base::{Failure, Time, Version};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::oracle::AnswerSource;
+use edgelag_sim::oracle::ResponseSource;
 use edgelag_sim::{HypotheticalRead, Payload, RecordState, StepKind, Tier};
 
 use super::caches::{entry_sentences, eviction_sentence, purge_sentences};
@@ -52,10 +52,10 @@ pub(super) fn way_of_the_old_value(context: &ReadContext, of_write: Vec<String>)
 }
 
 /// How a cache answered the read; `None` if the replicas did.
-pub(super) fn cache_answer_sentence(context: &ReadContext) -> Option<String> {
+pub(super) fn cache_response_sentence(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
     let has_entry = facts.value_path.entries().next().is_some();
-    if has_entry || facts.source != AnswerSource::Fetched {
+    if has_entry || facts.source != ResponseSource::Fetched {
         Some(format!("The read {}.", how_it_was_answered(context)))
     } else {
         None
@@ -100,7 +100,7 @@ fn commit_sentence(context: &ReadContext) -> String {
         ),
     };
 
-    let answer = match missed.record.state {
+    let response = match missed.record.state {
         RecordState::Failed {
             failure: Failure::TimedOut | Failure::Unavailable,
             ..
@@ -112,7 +112,7 @@ fn commit_sentence(context: &ReadContext) -> String {
             format!("; the client received the answer at {}", format_time(ended))
         }
     };
-    format!("It committed at {committed}, when the coordinator in {coordinator} {event}{answer}.")
+    format!("It committed at {committed}, when the coordinator in {coordinator} {event}{response}.")
 }
 
 fn read_sentence(context: &ReadContext) -> String {
@@ -141,28 +141,28 @@ fn how_it_was_answered(context: &ReadContext) -> String {
     );
 
     match facts.source {
-        AnswerSource::Hit => format!("was answered by {cache}{location}"),
-        AnswerSource::Revalidating => {
+        ResponseSource::Hit => format!("was answered by {cache}{location}"),
+        ResponseSource::Revalidating => {
             format!("was answered from {entry}, while the cache refreshed it")
         }
-        AnswerSource::StaleIfError if asks_replicas(context) => {
+        ResponseSource::StaleIfError if asks_replicas(context) => {
             format!("was answered from {entry}, because the refresh failed")
         }
-        AnswerSource::StaleIfError => {
+        ResponseSource::StaleIfError => {
             format!("was answered from {entry}, because the replicas were known to be unavailable")
         }
-        AnswerSource::Coalesced => {
+        ResponseSource::Coalesced => {
             format!("was coalesced{location} with a fetch that another read had started")
         }
-        AnswerSource::Fetched if path.edge.is_some() => {
+        ResponseSource::Fetched if path.edge.is_some() => {
             format!("was answered by the edge cache{location}")
         }
-        AnswerSource::Fetched if path.upper.is_none() => "returned this value".to_owned(),
-        AnswerSource::Fetched if facts.snapshot.past_ttl => format!(
+        ResponseSource::Fetched if path.upper.is_none() => "returned this value".to_owned(),
+        ResponseSource::Fetched if facts.snapshot.past_ttl => format!(
             "was answered from an entry of the upper cache{}, while the cache refreshed it",
             how_it_expired(path.upper, facts.read.begun)
         ),
-        AnswerSource::Fetched => "was answered by the upper cache".to_owned(),
+        ResponseSource::Fetched => "was answered by the upper cache".to_owned(),
     }
 }
 
@@ -257,7 +257,7 @@ fn other_locations_sentence(context: &ReadContext, probes: &[HypotheticalRead]) 
     for probe in probes {
         let name = context.location_name(probe.location).to_owned();
         match probe.result {
-            Some(answer) if answer.verdict.behind == 0 => fresh.push(name),
+            Some(response) if response.verdict.behind == 0 => fresh.push(name),
             Some(_) => stale.push(name),
             None => unanswered.push(name),
         }

@@ -13,7 +13,7 @@ impl Why<'_> {
     pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
         let others = match self.flows {
             [] => failed_read(trial),
-            _ => self.other_broken_flows(trial),
+            _ => self.other_failed_flows(trial),
         };
         self.stories_text() + &others + &self.what_was_simulated(title)
     }
@@ -40,7 +40,7 @@ impl Why<'_> {
     }
 
     /// A paragraph with the options that explain the other causes and clients; empty without any.
-    fn other_broken_flows(&self, trial: &RecordedTrial) -> String {
+    fn other_failed_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
         for (index, flow) in trial.case.indexed_flows() {
             let explained = self
@@ -48,8 +48,8 @@ impl Why<'_> {
                 .iter()
                 .filter(|one| one.flow().flow == index)
                 .count();
-            let broken = trial.flows[index].outcomes().broken;
-            let causes = broken.iter().filter(|&&count| count > 0).count();
+            let failed = trial.flows[index].outcomes().failed;
+            let causes = failed.iter().filter(|&&count| count > 0).count();
 
             let name = escape(&flow.name);
             let option = format!("--client {}", shell_quote(&name));

@@ -8,14 +8,14 @@ use edgelag_scenario::Scenario;
 use super::chart;
 use super::flow_context::FlowContext;
 use super::read_context::ReadContext;
-use crate::analysis::{BreakingTrial, StaleKey, TypicalFlow, TypicalRead};
+use crate::analysis::{FailingTrial, StaleKey, TypicalFlow, TypicalRead};
 
 /// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
 /// and simulated again only for the report of a single case.
 #[derive(Debug, Default)]
 pub struct TypicalStory {
     stale_key: Option<StaleKey>,
-    breaking_trial: Option<BreakingTrial>,
+    failing_trial: Option<FailingTrial>,
 }
 
 impl TypicalStory {
@@ -23,7 +23,7 @@ impl TypicalStory {
     pub fn from_trials(trials: &CaseTrials) -> TypicalStory {
         TypicalStory {
             stale_key: StaleKey::new(trials),
-            breaking_trial: BreakingTrial::new(trials),
+            failing_trial: FailingTrial::new(trials),
         }
     }
 
@@ -32,7 +32,7 @@ impl TypicalStory {
     pub fn or(self, later: TypicalStory) -> TypicalStory {
         TypicalStory {
             stale_key: self.stale_key.or(later.stale_key),
-            breaking_trial: self.breaking_trial.or(later.breaking_trial),
+            failing_trial: self.failing_trial.or(later.failing_trial),
         }
     }
 
@@ -49,10 +49,7 @@ impl TypicalStory {
         let scenario = bundle.scenario;
         let operations = bundle.results.operations(scenario);
         let failed_flow = || {
-            let flow = self
-                .breaking_trial
-                .as_ref()?
-                .explain(scenario, operations)?;
+            let flow = self.failing_trial.as_ref()?.explain(scenario, operations)?;
             Some(typical_flow_chart(scenario, &flow))
         };
         let stale_read = || {

@@ -6,7 +6,7 @@ use clap::{Args as ClapArgs, ValueHint};
 
 use edgelag_cli::args::ForceArg;
 
-use super::place::PlaceArg;
+use super::location::LocationArg;
 
 pub(super) const CALIBRATE_EXAMPLES: &str = "\
 Examples:
@@ -24,7 +24,7 @@ pub struct CalibrateArgs {
     pub(crate) files: Vec<PathBuf>,
     /// Map a hostname or address in the files to a location; repeatable
     #[arg(long, value_name = "NAME=LOCATION")]
-    pub(crate) location: Vec<PlaceArg>,
+    pub(crate) location: Vec<LocationArg>,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,

@@ -1,7 +1,7 @@
 //! The command-line arguments. Their doc comments are the help texts.
 
 mod calibrate;
-mod place;
+mod location;
 mod probe;
 mod store_command;
 mod validate;
@@ -9,7 +9,7 @@ mod validate;
 use clap::Subcommand;
 
 pub(crate) use calibrate::CalibrateArgs;
-pub(crate) use place::places;
+pub(crate) use location::aliases;
 pub(crate) use probe::ProbeArgs;
 pub(crate) use store_command::StoreCommand;
 pub(crate) use validate::CardFormat;

@@ -6,7 +6,7 @@ use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 
 use edgelag_cli::args::{ExecutionArgs, ForceArg, OverrideArgs};
 
-use super::place::PlaceArg;
+use super::location::LocationArg;
 
 pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
   edgelag validate my.toml latencies.csv
@@ -26,7 +26,7 @@ pub struct ValidateArgs {
     pub(crate) files: Vec<PathBuf>,
     /// Map a file, hostname, or address to a location; repeatable
     #[arg(long, value_name = "NAME=LOCATION")]
-    pub(crate) location: Vec<PlaceArg>,
+    pub(crate) location: Vec<LocationArg>,
     #[command(flatten)]
     pub(crate) edits: OverrideArgs,
     #[command(flatten)]

@@ -17,7 +17,7 @@ const NOTICEABLE: f64 = 0.001;
 /// A measured median that is not within these multiples of its prediction suggests another unit.
 const PLAUSIBLE_RATIOS: Range<f64> = 0.003..300.0;
 /// Requests that are faster or slower than predicted by this factor were answered somewhere else.
-const OTHER_PLACE_FACTOR: f64 = 2.0;
+const OTHER_LOCATION_FACTOR: f64 = 2.0;
 
 /// What differs, and which assumption of the scenario explains it. At least one group must differ.
 pub(super) fn differences(groups: &[Group]) -> Vec<String> {
@@ -31,7 +31,7 @@ pub(super) fn differences(groups: &[Group]) -> Vec<String> {
         .filter(|group| group.differs())
         .collect();
     let names = differing.iter().map(|group| group.name()).join(", ");
-    let verdict = if is_one_place(&differing) && !is_one_place(groups) {
+    let verdict = if is_one_location(&differing) && !is_one_location(groups) {
         format!("The simulation differs in only one location: {names}.")
     } else {
         format!("The simulation does not fit: {names}.")
@@ -55,7 +55,7 @@ pub(super) fn differences(groups: &[Group]) -> Vec<String> {
     sentences
 }
 
-fn is_one_place(groups: &[Group]) -> bool {
+fn is_one_location(groups: &[Group]) -> bool {
     groups.iter().map(|group| group.location()).all_equal()
 }
 
@@ -166,14 +166,14 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
         .all
         .iter()
         .copied()
-        .take_while(|value| ratio(value) < 1.0 / OTHER_PLACE_FACTOR)
+        .take_while(|value| ratio(value) < 1.0 / OTHER_LOCATION_FACTOR)
         .collect();
 
     let is_predicted_nearby = if much_faster.is_empty() {
         let lowest = percentiles.lowest;
         lowest.verdict == Conformity::Fail && lowest.predicted.value == 0.0
     } else {
-        ratio(median) > OTHER_PLACE_FACTOR
+        ratio(median) > OTHER_LOCATION_FACTOR
     };
     if is_predicted_nearby {
         return format!(

@@ -1,7 +1,7 @@
 //! Compared values, grouped by what they measure, and their names.
 
 use edgelag_base::dist::PercentileKey;
-use edgelag_model::case::{Metric, MetricName, Stat};
+use edgelag_model::case::{MetricDefinition, MetricName, Stat};
 use edgelag_scenario::text::escape;
 
 use crate::observation::Observation;
@@ -107,7 +107,7 @@ pub(super) fn share_of(value: &Validated) -> Option<f64> {
 /// The name of a measured value in tables and messages: `AMS read p50`, `SIN hit ratio`.
 pub(super) fn measured_name(measured: &Observation) -> String {
     let stat = &measured.stat;
-    let what = match Metric::from_name(measured.metric).map(|metric| metric.id) {
+    let what = match MetricDefinition::from_name(measured.metric).map(|metric| metric.id) {
         Some(MetricName::Latency) => format!("{} {stat}", measured.operation),
         Some(MetricName::ErrorRate) => format!("{} error rate", measured.operation),
         Some(MetricName::StaleRate) => "stale reads".to_owned(),

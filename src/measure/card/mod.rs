@@ -106,9 +106,9 @@ fn agreement_counts(values: &[Validated]) -> String {
         1 => "1 value agrees".to_owned(),
         agreeing => format!("{agreeing} values agree"),
     };
-    let undecided = count(Conformity::Inconclusive);
-    if undecided > 0 {
-        text += &format!(", too few samples for {undecided}");
+    let inconclusive = count(Conformity::Inconclusive);
+    if inconclusive > 0 {
+        text += &format!(", too few samples for {inconclusive}");
     }
     text
 }

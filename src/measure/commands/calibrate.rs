@@ -4,7 +4,7 @@ use edgelag_cli::failure::CliError;
 use edgelag_cli::input;
 use edgelag_cli::output::{display_path, print_message, print_scenario};
 
-use crate::args::{CalibrateArgs, places};
+use crate::args::{CalibrateArgs, aliases};
 use crate::commands::files::{print_warnings, read_measurements};
 use crate::fragment::{fragment, toml_string};
 use crate::measured::Purpose;
@@ -15,7 +15,7 @@ pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     let out = args.force.claim_if_given(args.out.as_deref())?;
 
     let files = read_measurements(&args.files, Purpose::Calibration)?;
-    let fragment = fragment(files, &places(&args.location)).map_err(CliError::user)?;
+    let fragment = fragment(files, &aliases(&args.location)).map_err(CliError::user)?;
     print_warnings(&fragment.warnings);
 
     let Some(out) = out else {

@@ -30,21 +30,21 @@ pub(super) fn knots(curve: &[Quantile], count: f64) -> Vec<Quantile> {
     let last = curve.len() - 1;
     let mut chosen = BTreeSet::from([0, last]);
     let mut bad_lines: BinaryHeap<BadLine> = BinaryHeap::new();
-    bad_lines.extend(judge_line(curve, count, 0, last));
+    bad_lines.extend(check_line(curve, count, 0, last));
 
     while chosen.len() < MAX_KNOTS
         && let Some(line) = bad_lines.pop()
     {
         chosen.insert(line.worst);
-        bad_lines.extend(judge_line(curve, count, line.from, line.worst));
-        bad_lines.extend(judge_line(curve, count, line.worst, line.to));
+        bad_lines.extend(check_line(curve, count, line.from, line.worst));
+        bad_lines.extend(check_line(curve, count, line.worst, line.to));
     }
 
     with_short_shares(chosen.into_iter().map(|at| curve[at]))
 }
 
 /// `None` if the line between two points of the curve is accurate.
-fn judge_line(curve: &[Quantile], count: f64, from: usize, to: usize) -> Option<BadLine> {
+fn check_line(curve: &[Quantile], count: f64, from: usize, to: usize) -> Option<BadLine> {
     let mut worst = None;
     let mut greatest_error = 1.0;
     for at in from + 1..to {

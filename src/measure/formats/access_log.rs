@@ -29,7 +29,7 @@ fn read(input: &Input) -> Reading {
         let operation = Operation::named(line.method);
 
         requests.add(Request {
-            place: Some(line.client),
+            location_name: Some(line.client),
             key: line.path,
             bytes: line.bytes,
             time: time_field.as_ref().and_then(|field| field.of(&own_fields)),

@@ -52,7 +52,7 @@ fn request<'a>(line: &'a Line, key: Option<&'a str>) -> Result<Request<&'a str>,
     let bytes = line.edge_response_body_bytes.or(line.edge_response_bytes);
     let cache = line.cache_cache_status.as_deref();
     Ok(Request {
-        place: line.edge_colo_code.as_deref(),
+        location_name: line.edge_colo_code.as_deref(),
         key,
         bytes: bytes.map(f64::from),
         time: nanos_taken(line, at)?,

@@ -80,7 +80,9 @@ impl<'l> Line<'l> {
         let time = given(self.time_taken).map(|seconds| duration(seconds, SECOND));
 
         Ok(Request {
-            place: Some(airport.ok_or_else(|| Skip::invalid(self.x_edge_location, "an edge"))?),
+            location_name: Some(
+                airport.ok_or_else(|| Skip::invalid(self.x_edge_location, "an edge"))?,
+            ),
             key: self.cs_uri_stem,
             bytes: given(self.sc_bytes).map(amount).transpose()?,
             time: time.transpose()?,

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 
+use crate::aliases::UNNAMED_SERVER;
 use crate::distribution::Distribution;
 use crate::measured::{Group, Measured, Operation, TimeKind};
 use crate::outcome::{Outcome, OutcomeCounts};
-use crate::places::UNNAMED_SERVER;
 use crate::reading::{Format, Input, Reading};
 use crate::text::number::{SECOND, duration};
 use crate::text::table::Table;

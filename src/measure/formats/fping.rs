@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use super::probes::{Probes, note_losses, time_in};
+use crate::aliases::Ends;
 use crate::distribution::Distribution;
 use crate::measured::Measured;
-use crate::places::Ends;
 use crate::reading::{Format, Input, Reading};
 use crate::text::number::{MILLISECOND, amount, duration};
 use crate::text::{Skip, read_lines, sample_of_lines};

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use edgelag_model::network::parse_measured_pairs;
 
+use crate::aliases::Ends;
 use crate::distribution::Distribution;
 use crate::error::Defect;
 use crate::measured::Measured;
-use crate::places::Ends;
 use crate::reading::{Format, Input, Reading};
 use crate::text::table::{Table, words};
 use crate::text::{LineCount, Skip, read_lines};

@@ -19,7 +19,7 @@ enum Line<'l> {
     /// `PING b.example (10.0.0.1) 56(84) bytes of data.`
     Start { host: &'l str },
     /// `64 bytes from b.example: icmp_seq=1 ttl=61 time=82.9 ms`
-    Answer { nanos: f64, number: Option<usize> },
+    Response { nanos: f64, number: Option<usize> },
     /// `130 packets transmitted, 126 received`
     Total { sent: usize },
 }
@@ -38,10 +38,10 @@ impl<'l> Line<'l> {
             return Err(Skip::Unneeded("duplicates of answers"));
         }
 
-        let is_answer = ["ttl=", "TTL=", "hlim=", "time=", "time<", "bytes from"]
+        let is_response = ["ttl=", "TTL=", "hlim=", "time=", "time<", "bytes from"]
             .iter()
             .any(|mark| line.contains(mark));
-        if !is_answer {
+        if !is_response {
             return Err(Skip::Unneeded("messages and statistics"));
         }
 
@@ -50,7 +50,7 @@ impl<'l> Line<'l> {
             let digits = rest.split(' ').next()?;
             digits.parse().ok()
         });
-        Ok(Line::Answer {
+        Ok(Line::Response {
             nanos: time_in(after_host)?,
             number,
         })
@@ -97,7 +97,7 @@ fn read(input: &Input) -> Reading {
                 run.probes.sent = sent;
                 run.has_ended = true;
             }
-            (Line::Answer { nanos, number }, Some(run)) => {
+            (Line::Response { nanos, number }, Some(run)) => {
                 run.probes.times.push(nanos);
                 if let Some(number) = number {
                     let first = *run.first_number.get_or_insert(number);

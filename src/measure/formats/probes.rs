@@ -1,8 +1,8 @@
 //! What ping and fping share: packets to a host, of which some are answered.
 
+use crate::aliases::Ends;
 use crate::distribution::Distribution;
 use crate::measured::Measured;
-use crate::places::Ends;
 use crate::text::Skip;
 use crate::text::number::{MILLISECOND, duration};
 

@@ -132,14 +132,14 @@ impl Labels {
     }
 
     fn histogram(&self, buckets: Vec<Frequency>, sum: Option<f64>) -> Histogram {
-        let place = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
+        let location_name = self.any_of(&["pop", "region", "location", "zone", "datacenter", "dc"]);
         let word = self.any_of(&["method", "http_request_method", "operation", "op", "verb"]);
         let status = self.any_of(&["code", "status", "status_code", "http_response_status_code"]);
         // Some exporters only keep the class: `5xx`.
         let status = status.and_then(|text| text.replace('x', "0").parse().ok());
 
         Histogram {
-            group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
+            group: Group::new(location_name, word.map_or(Operation::Any, Operation::named)),
             outcome: status
                 .filter(|&status| status >= 100)
                 .map(Outcome::from_status),

@@ -8,9 +8,9 @@ use edgelag_base::words::pluralize;
 use edgelag_model::topology::find;
 
 use super::writer::{Writer, toml_string};
+use crate::aliases::{LocationAliases, known_location, location};
 use crate::file::Source;
 use crate::measured::{RequestCounts, Traffic};
-use crate::places::{Places, known_location, location};
 use crate::text::number::rounded;
 
 /// The traffic of one source, by location.
@@ -21,7 +21,7 @@ struct Populations<'s> {
     /// The requests without a location.
     rest: RequestCounts,
     /// How many names or addresses have sent the rest.
-    places_of_rest: usize,
+    locations_of_rest: usize,
 }
 
 /// Several files can have the same requests, so their rates are not added: the first source with
@@ -29,11 +29,11 @@ struct Populations<'s> {
 pub(super) fn write(sources: &[Source], writer: &mut Writer) {
     let measured: BTreeSet<&str> = sources
         .iter()
-        .flat_map(|it| it.measured.measured_places())
+        .flat_map(|it| it.measured.measured_locations())
         .collect();
     let mut all: Vec<Populations> = sources
         .iter()
-        .filter_map(|source| Populations::new(source, writer.places, &measured))
+        .filter_map(|source| Populations::new(source, writer.aliases, &measured))
         .collect();
     all.sort_by_key(|populations| populations.located.is_empty());
 
@@ -68,7 +68,7 @@ impl<'s> Populations<'s> {
     /// it is some visitor.
     fn new(
         source: &'s Source,
-        places: &Places,
+        aliases: &LocationAliases,
         measured: &BTreeSet<&str>,
     ) -> Option<Populations<'s>> {
         let traffic = source.measured.traffic.as_ref()?;
@@ -77,16 +77,16 @@ impl<'s> Populations<'s> {
             traffic,
             located: BTreeMap::new(),
             rest: RequestCounts::default(),
-            places_of_rest: 0,
+            locations_of_rest: 0,
         };
 
-        for (place, counts) in &traffic.by_place {
+        for (location_name, counts) in &traffic.by_location {
             if counts.total() == 0.0 {
                 continue;
             }
-            let location = match place {
-                Some(name) if measured.contains(name.as_str()) => Some(location(name, places)),
-                Some(name) => known_location(name, places),
+            let location = match location_name {
+                Some(name) if measured.contains(name.as_str()) => Some(location(name, aliases)),
+                Some(name) => known_location(name, aliases),
                 None => None,
             };
 
@@ -98,7 +98,7 @@ impl<'s> Populations<'s> {
                     .merge(counts);
             } else {
                 populations.rest.merge(counts);
-                populations.places_of_rest += usize::from(place.is_some());
+                populations.locations_of_rest += usize::from(location_name.is_some());
             }
         }
         Some(populations)
@@ -127,12 +127,12 @@ impl<'s> Populations<'s> {
         self.write_arrivals("world", &self.rest, writer);
         write_mix(&self.rest, writer);
 
-        if self.places_of_rest > 0 {
+        if self.locations_of_rest > 0 {
             writer.warn(format!(
                 "{}: the requests of {} without a location ({}%) are spread over the world; name \
                  locations with --location",
                 self.source.name(),
-                pluralize(self.places_of_rest, "sender"),
+                pluralize(self.locations_of_rest, "sender"),
                 rounded(100.0 * self.rest.total() / self.traffic.total())
             ));
         }

@@ -8,11 +8,11 @@ mod writer;
 
 use std::collections::BTreeSet;
 
+use crate::aliases::LocationAliases;
 use crate::distribution::Unit;
 use crate::error::ReadError;
-use crate::file::{MeasurementFile, Source, sources, unused_places};
+use crate::file::{MeasurementFile, Source, sources, unused_aliases};
 use crate::measured::Purpose;
-use crate::places::Places;
 pub(crate) use writer::toml_string;
 use writer::{Writer, comment};
 
@@ -30,25 +30,31 @@ pub struct Fragment {
     pub warnings: Vec<String>,
 }
 
-/// Writes everything that the files say, which were read for a [`Purpose::Calibration`]. `places`
+/// Writes everything that the files say, which were read for a [`Purpose::Calibration`]. `aliases`
 /// gives locations to the names and addresses in them.
 ///
 /// # Errors
 /// A file has neither times nor requests that a scenario can use.
-pub fn fragment(files: Vec<MeasurementFile>, places: &Places) -> Result<Fragment, ReadError> {
-    let sources = sources(files, places, Purpose::Calibration);
+pub fn fragment(
+    files: Vec<MeasurementFile>,
+    aliases: &LocationAliases,
+) -> Result<Fragment, ReadError> {
+    let sources = sources(files, aliases, Purpose::Calibration);
     if let Some(useless) = sources.iter().find(|source| !is_usable(source)) {
         return Err(useless.nothing_usable());
     }
 
-    let mut writer = Writer::new(places);
+    let mut writer = Writer::new(aliases);
     network::write(&sources, &mut writer);
     keys::write(&sources, &mut writer);
     sites::write(&sources, &mut writer);
     clients::write(&sources, &mut writer);
 
-    let known: BTreeSet<&str> = sources.iter().flat_map(|it| it.measured.places()).collect();
-    writer.warnings.extend(unused_places(places, &known));
+    let known: BTreeSet<&str> = sources
+        .iter()
+        .flat_map(|it| it.measured.aliases())
+        .collect();
+    writer.warnings.extend(unused_aliases(aliases, &known));
 
     let mut text = INTRODUCTION.to_owned();
     for source in &sources {

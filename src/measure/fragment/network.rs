@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use edgelag_base::words::quoted;
 
 use super::writer::Writer;
+use crate::aliases::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER, location};
 use crate::distribution::{Distribution, Unit};
 use crate::file::Source;
-use crate::places::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER, location};
 
 struct Candidate<'s> {
     source: &'s Source,
@@ -20,8 +20,8 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
     for source in sources {
         for trips in &source.measured.round_trips {
             let ends = Ends {
-                from: location(&trips.ends.from, writer.places),
-                to: location(&trips.ends.to, writer.places),
+                from: location(&trips.ends.from, writer.aliases),
+                to: location(&trips.ends.to, writer.aliases),
             };
             let values = &trips.values;
             by_pair

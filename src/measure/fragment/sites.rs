@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::writer::{Writer, toml_string};
+use crate::aliases::location;
 use crate::distribution::Unit;
 use crate::file::Source;
 use crate::measured::{Operation, TimeKind, Times};
-use crate::places::location;
 
 const READ: &str = "service.read";
 const WRITE: &str = "service.write";
@@ -23,8 +23,8 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
     let mut by_location: BTreeMap<Option<String>, Vec<Candidate>> = BTreeMap::new();
     for source in sources {
         for times in &source.measured.times {
-            let place = times.of.place.as_ref();
-            let location = place.map(|name| location(name, writer.places));
+            let location_name = times.of.location_name.as_ref();
+            let location = location_name.map(|name| location(name, writer.aliases));
             by_location
                 .entry(location)
                 .or_default()
@@ -122,10 +122,10 @@ impl Candidate<'_> {
             Operation::Any => "all requests",
         }
         .to_owned();
-        if let Some(place) = &self.times.of.place
-            && Some(place.as_str()) != location
+        if let Some(location_name) = &self.times.of.location_name
+            && Some(location_name.as_str()) != location
         {
-            subject += &format!(" at {place}");
+            subject += &format!(" at {location_name}");
         }
         format!(
             "{subject}, {}",

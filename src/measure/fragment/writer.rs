@@ -10,7 +10,7 @@ use edgelag_base::words::quoted;
 use edgelag_model::topology::find;
 use edgelag_scenario::text::escape;
 
-use crate::places::Places;
+use crate::aliases::LocationAliases;
 
 /// A string in TOML, always in double quotes like the rest of the file.
 pub(crate) fn toml_string(text: &str) -> String {
@@ -23,7 +23,7 @@ pub(super) fn comment(text: &str) -> String {
 }
 
 pub(super) struct Writer<'p> {
-    pub(super) places: &'p Places,
+    pub(super) aliases: &'p LocationAliases,
     pub(super) text: String,
     /// About the files together.
     pub(super) warnings: Vec<String>,
@@ -32,9 +32,9 @@ pub(super) struct Writer<'p> {
 }
 
 impl<'p> Writer<'p> {
-    pub(super) fn new(places: &'p Places) -> Writer<'p> {
+    pub(super) fn new(aliases: &'p LocationAliases) -> Writer<'p> {
         Writer {
-            places,
+            aliases,
             text: String::new(),
             warnings: Vec::new(),
             locations: BTreeSet::new(),

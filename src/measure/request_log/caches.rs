@@ -18,38 +18,39 @@ struct Lookups {
 
 /// Adds the hit ratio of each cache, and the rate of the reads that pass it.
 pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut Measured) {
-    let mut by_place: BTreeMap<Option<&str>, Lookups> = BTreeMap::new();
+    let mut by_location: BTreeMap<Option<&str>, Lookups> = BTreeMap::new();
     for entry in &log.entries {
         if entry.operation == Operation::Read
             && let Some(status) = entry.cache
         {
-            let lookups = by_place.entry(log.measured_at(entry)).or_default();
+            let lookups = by_location.entry(log.measured_at(entry)).or_default();
             lookups.reads += 1.0;
             if status == CacheStatus::Hit {
                 lookups.hits += 1.0;
             }
         }
     }
-    if by_place.is_empty() {
+    if by_location.is_empty() {
         return;
     }
 
-    let reads: f64 = by_place.values().map(|lookups| lookups.reads).sum();
-    let hits: f64 = by_place.values().map(|lookups| lookups.hits).sum();
+    let reads: f64 = by_location.values().map(|lookups| lookups.reads).sum();
+    let hits: f64 = by_location.values().map(|lookups| lookups.hits).sum();
     measured.note(format!(
         "a cache answered {:.1}% of the reads; the rates include them, but the times of the store \
          do not",
         hits / reads * 100.0
     ));
 
-    for (place, Lookups { reads, hits }) in by_place {
+    for (location_name, Lookups { reads, hits }) in by_location {
         let ratio = share_estimate(hits / reads, Some(reads));
-        let observation = Observation::for_reads(MetricName::HitRatio, place, ratio);
+        let observation = Observation::for_reads(MetricName::HitRatio, location_name, ratio);
         measured.observations.push(observation);
 
         if period.seconds() > 0.0 {
             let rate = plain_estimate((reads - hits) / period.seconds(), Some(reads));
-            let observation = Observation::for_reads(MetricName::OriginRequests, place, rate);
+            let observation =
+                Observation::for_reads(MetricName::OriginRequests, location_name, rate);
             measured.observations.push(observation);
         }
     }

@@ -25,7 +25,7 @@ pub(crate) struct Request<Name> {
     pub(crate) operation: Operation,
     pub(crate) outcome: Outcome,
     /// Where it comes from.
-    pub(crate) place: Option<Name>,
+    pub(crate) location_name: Option<Name>,
     pub(crate) key: Option<Name>,
     /// The size of the answer.
     pub(crate) bytes: Option<f64>,
@@ -41,7 +41,7 @@ impl<Name> Request<Name> {
             at,
             operation,
             outcome,
-            place: None,
+            location_name: None,
             key: None,
             bytes: None,
             time: None,
@@ -69,7 +69,7 @@ pub(crate) struct RequestLog {
     recorder: Recorder,
     shows_traffic: bool,
     entries: Vec<Entry>,
-    places: IndexSet<String>,
+    aliases: IndexSet<String>,
     keys: IndexSet<String>,
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct RequestLog {
 struct Identity {
     at_bits: u64,
     operation: Operation,
-    place: Option<usize>,
+    location_name: Option<usize>,
     key: Option<usize>,
     time_bits: Option<u64>,
 }
@@ -89,7 +89,7 @@ impl RequestLog {
             recorder,
             shows_traffic: true,
             entries: Vec::new(),
-            places: IndexSet::new(),
+            aliases: IndexSet::new(),
             keys: IndexSet::new(),
         }
     }
@@ -102,7 +102,7 @@ impl RequestLog {
 
     pub(crate) fn add(&mut self, request: Request<&str>) {
         self.entries.push(Entry {
-            place: intern(&mut self.places, request.place),
+            location_name: intern(&mut self.aliases, request.location_name),
             key: intern(&mut self.keys, request.key),
             bytes: request.bytes,
             time: request.time,
@@ -160,7 +160,7 @@ impl RequestLog {
     fn adopt_names(&mut self, other: &RequestLog) -> Vec<Entry> {
         let mut entries = other.entries.clone();
         for entry in &mut entries {
-            entry.place = intern(&mut self.places, other.place_of(entry));
+            entry.location_name = intern(&mut self.aliases, other.location_of(entry));
             let key = entry.key.map(|key| other.keys[key].as_str());
             entry.key = intern(&mut self.keys, key);
         }
@@ -196,14 +196,16 @@ impl RequestLog {
         measured.sizes = self.sizes();
     }
 
-    fn place_of(&self, entry: &Entry) -> Option<&str> {
-        entry.place.map(|place| self.places[place].as_str())
+    fn location_of(&self, entry: &Entry) -> Option<&str> {
+        entry
+            .location_name
+            .map(|location_name| self.aliases[location_name].as_str())
     }
 
     /// Where a request was measured, if the log has several such places.
     fn measured_at(&self, entry: &Entry) -> Option<&str> {
         match self.recorder {
-            Recorder::Edge => self.place_of(entry),
+            Recorder::Edge => self.location_of(entry),
             Recorder::Server | Recorder::Client => None,
         }
     }
@@ -219,9 +221,9 @@ impl RequestLog {
 
     fn traffic(&self, period: &Period) -> Traffic {
         let recorded_hours = period.recorded_hours();
-        let mut by_place: BTreeMap<Option<&str>, RequestCounts> = BTreeMap::new();
+        let mut by_location: BTreeMap<Option<&str>, RequestCounts> = BTreeMap::new();
         for entry in &self.entries {
-            let counts = by_place.entry(self.place_of(entry)).or_default();
+            let counts = by_location.entry(self.location_of(entry)).or_default();
             counts.add(entry.operation, 1.0);
 
             if let Some(recorded_hours) = &recorded_hours {
@@ -232,8 +234,10 @@ impl RequestLog {
         }
 
         let mut traffic = Traffic::during(period.seconds());
-        for (place, counts) in by_place {
-            traffic.by_place.insert(place.map(str::to_owned), counts);
+        for (location_name, counts) in by_location {
+            traffic
+                .by_location
+                .insert(location_name.map(str::to_owned), counts);
         }
         traffic
     }
@@ -245,15 +249,18 @@ impl RequestLog {
         const MIN_SHARE_OF_REQUESTS: f64 = 0.05;
         const MIN_SHARE_OF_TIME: f64 = 0.8;
 
-        let mut moments_by_place: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
+        let mut moments_by_location: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
         for entry in &self.entries {
-            if let Some(place) = self.place_of(entry) {
-                moments_by_place.entry(place).or_default().push(entry.at);
+            if let Some(location_name) = self.location_of(entry) {
+                moments_by_location
+                    .entry(location_name)
+                    .or_default()
+                    .push(entry.at);
             }
         }
 
         let mut rates = Vec::new();
-        for (place, moments) in moments_by_place {
+        for (location_name, moments) in moments_by_location {
             let requests = moments.len() as f64;
             if moments.len() < MIN_REQUESTS_FOR_RATES
                 || requests < MIN_SHARE_OF_REQUESTS * self.entries.len() as f64
@@ -264,7 +271,7 @@ impl RequestLog {
             if seconds > 0.0 && seconds < MIN_SHARE_OF_TIME * period.seconds() {
                 rates.push(format!(
                     "{} has {}/s instead of {}/s",
-                    excerpt(place),
+                    excerpt(location_name),
                     rounded(requests / period.seconds()),
                     rounded(requests / seconds)
                 ));
@@ -307,7 +314,7 @@ impl Entry {
         Identity {
             at_bits: self.at.to_bits(),
             operation: self.operation,
-            place: self.place,
+            location_name: self.location_name,
             key: self.key,
             time_bits: time.map(f64::to_bits),
         }

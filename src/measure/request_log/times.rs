@@ -108,28 +108,31 @@ fn add_by_group(
 /// A miss contains the round trip to the store, which a simulation adds again. It is shortest at
 /// the edge whose misses are fastest.
 fn keep_nearest_edge(log: &RequestLog, requests: &mut Vec<Timed>, measured: &mut Measured) {
-    let mut by_place: BTreeMap<usize, Vec<f64>> = BTreeMap::new();
+    let mut by_location: BTreeMap<usize, Vec<f64>> = BTreeMap::new();
     for request in &*requests {
-        if let Some(place) = request.entry.place {
-            by_place.entry(place).or_default().push(request.time);
+        if let Some(location_name) = request.entry.location_name {
+            by_location
+                .entry(location_name)
+                .or_default()
+                .push(request.time);
         }
     }
 
-    let nearest = by_place
+    let nearest = by_location
         .into_iter()
         .filter(|(_, times)| times.len() >= MIN_TIMES_FOR_MEDIAN)
-        .filter_map(|(place, times)| Some((place, median(times)?)))
+        .filter_map(|(location_name, times)| Some((location_name, median(times)?)))
         .min_by(|(_, a), (_, b)| a.total_cmp(b));
-    let Some((place, _)) = nearest else {
+    let Some((location_name, _)) = nearest else {
         measured.warn("the times of the store are too long by the round trip from the edge");
         return;
     };
 
-    requests.retain(|request| request.entry.place == Some(place));
+    requests.retain(|request| request.entry.location_name == Some(location_name));
     measured.warn(format!(
         "the times of the store are those of the misses at {}, where they are fastest; they are \
          too long by the round trip from there",
-        log.places[place]
+        log.aliases[location_name]
     ));
 }
 

@@ -25,7 +25,7 @@ pub struct Flow {
 edgelag_base::named! {
     /// Why a flow broke.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-    pub enum Break {
+    pub enum FlowFailure {
         /// A read found a newer version than it required, and the required one was no longer kept.
         TooNew = "too_new",
         /// A read found an older version than belongs to what an earlier step wrote or saw.
@@ -202,16 +202,16 @@ impl Case {
     }
 
     /// Whether anything in the case can break a flow for this cause.
-    pub fn can_break(&self, flow: &Flow, cause: Break) -> bool {
+    pub fn can_fail(&self, flow: &Flow, cause: FlowFailure) -> bool {
         flow.steps
             .iter()
             .enumerate()
             .any(|(index, step)| match cause {
-                Break::Error => self.namespaces[step.namespace].may_fail,
+                FlowFailure::Error => self.namespaces[step.namespace].may_fail,
                 _ if self.compared_keys(flow, index).is_none() => false,
-                Break::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
-                Break::TooOld => !flow.requires_own_write(index),
-                Break::ReadYourWrites => flow.requires_own_write(index),
+                FlowFailure::TooNew => step.requirement.is_some_and(|it| it.keep.is_some()),
+                FlowFailure::TooOld => !flow.requires_own_write(index),
+                FlowFailure::ReadYourWrites => flow.requires_own_write(index),
             })
     }
 

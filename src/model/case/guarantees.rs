@@ -6,7 +6,7 @@
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
-use super::{Break, Case, Flow, FlowStep, Measure, MetricName, Namespace, Stat};
+use super::{Case, Flow, FlowFailure, FlowStep, Measure, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
@@ -56,21 +56,21 @@ impl Case {
 
     /// Whether a flow cannot fail for a cause, or with [`Stat::Rate`] for any cause.
     pub fn rules_out_failures(&self, flow: &Flow, cause: Stat) -> bool {
-        let is_asked = |it: Break| cause == Stat::Rate || cause == it.into();
+        let is_asked = |it: FlowFailure| cause == Stat::Rate || cause == it.into();
         flow.steps.iter().enumerate().all(|(position, step)| {
-            let may_fail = self.namespaces[step.namespace].may_fail && is_asked(Break::Error);
+            let may_fail = self.namespaces[step.namespace].may_fail && is_asked(FlowFailure::Error);
             let Some(requirement) = step.requirement else {
                 return !may_fail;
             };
 
-            let may_be_gone = requirement.keep.is_some() && is_asked(Break::TooNew);
+            let may_be_gone = requirement.keep.is_some() && is_asked(FlowFailure::TooNew);
             let may_be_old = if flow.requires_own_write(position) {
                 let has_token = self.populations[step.population].token.is_some();
-                is_asked(Break::ReadYourWrites)
+                is_asked(FlowFailure::ReadYourWrites)
                     && !self.sees_own_writes(step.namespace, has_token)
                     && !self.has_fresh_fallback(step)
             } else {
-                is_asked(Break::TooOld) && self.compared_keys(flow, position).is_some()
+                is_asked(FlowFailure::TooOld) && self.compared_keys(flow, position).is_some()
             };
             !(may_fail || may_be_gone || may_be_old)
         })

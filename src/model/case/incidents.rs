@@ -10,7 +10,7 @@ use thiserror::Error;
 use edgelag_base::{LocationIx, Time};
 
 use super::phase_times::{ActiveTimes, PhaseTimes, Stage};
-use super::{Case, Cities, Population};
+use super::{Case, LocationFilter, Population};
 use crate::faults::{Fault, FaultEffect, FaultKind, Occurrence, Schedule};
 use crate::workload::ArrivalProcess;
 
@@ -22,8 +22,8 @@ pub struct Incident {
     pub name: String,
     /// What happens.
     pub kind: IncidentKind,
-    /// Where it happens; empty if everywhere. See [`Case::fault_places`] for faults.
-    pub places: Vec<LocationIx>,
+    /// Where it happens; empty if everywhere. See [`Case::fault_locations`] for faults.
+    pub locations: Vec<LocationIx>,
     /// When it happens.
     pub timing: Timing,
 }
@@ -129,7 +129,7 @@ impl Case {
             incidents.push(Incident {
                 name: peak.name.clone(),
                 kind: IncidentKind::Peak,
-                places: Vec::new(),
+                locations: Vec::new(),
                 timing: Timing::Fixed(periods),
             });
         }
@@ -154,12 +154,12 @@ impl Case {
 
     /// The clients on the two sides of a partition, the side that the fault names first; `None`
     /// unless the case has exactly one partition, at a fixed time and with clients on both sides.
-    pub fn sides(&self) -> Option<[Cities; 2]> {
+    pub fn sides(&self) -> Option<[LocationFilter; 2]> {
         let is_partition = |it: &Incident| it.kind == IncidentKind::Fault(FaultKind::Partition);
         let partitions: Vec<Incident> = self.incidents().into_iter().filter(is_partition).collect();
         let [
             Incident {
-                places,
+                locations,
                 timing: Timing::Fixed(_),
                 ..
             },
@@ -170,13 +170,16 @@ impl Case {
 
         let clients: IndexSet<_> = self.populations.iter().flat_map(|it| &it.at).collect();
         let (inside, outside): (Vec<_>, Vec<_>) =
-            clients.into_iter().partition(|at| places.contains(at));
+            clients.into_iter().partition(|at| locations.contains(at));
         if inside.is_empty() || outside.is_empty() {
             return None;
         }
 
         let name = |&at: &LocationIx| self.locations[at].name.clone();
-        Some([inside, outside].map(|side| Cities::Side(side.into_iter().map(name).collect())))
+        Some(
+            [inside, outside]
+                .map(|side| LocationFilter::Side(side.into_iter().map(name).collect())),
+        )
     }
 
     fn fault_incident(&self, parts: &[Fault]) -> Incident {
@@ -197,9 +200,9 @@ impl Case {
         Incident {
             name: fault.name.clone(),
             kind: IncidentKind::Fault(fault.kind),
-            places: parts
+            locations: parts
                 .iter()
-                .flat_map(|part| self.fault_places(part))
+                .flat_map(|part| self.fault_locations(part))
                 .collect(),
             timing,
         }
@@ -207,7 +210,7 @@ impl Case {
 
     /// The locations that a fault strikes. For links, these are the locations of the first end that
     /// does not contain all locations. The list is empty if the fault strikes everywhere.
-    pub fn fault_places(&self, fault: &Fault) -> Vec<LocationIx> {
+    pub fn fault_locations(&self, fault: &Fault) -> Vec<LocationIx> {
         match &fault.effect {
             FaultEffect::Link { ends, .. } => ends.named_end(),
             FaultEffect::Site { at, .. }
@@ -240,12 +243,12 @@ impl Case {
             // The streams of one peak follow one another, one for each location.
             match peaks.last_mut() {
                 Some(peak) if peak.name == *name && peak.kind == kind => {
-                    peak.places.push(stream.location);
+                    peak.locations.push(stream.location);
                 }
                 _ => peaks.push(Incident {
                     name: name.clone(),
                     kind,
-                    places: vec![stream.location],
+                    locations: vec![stream.location],
                     timing: Timing::Fixed(pulses.periods(self.duration)),
                 }),
             }

@@ -8,12 +8,12 @@
 mod change_stream;
 mod closed_loops;
 mod dependence;
-mod figure;
 mod flow;
 mod guarantees;
 mod incidents;
 mod key_mix;
 mod location_groups;
+mod metric;
 mod metrics;
 mod namespace;
 mod needs;
@@ -46,14 +46,14 @@ use crate::workload::{OpKind, Peak};
 
 pub use change_stream::ChangeStream;
 pub use closed_loops::ClosedLoops;
-pub use figure::{Figure, Unit, WRITE_KINDS};
-pub use flow::{Break, Flow, FlowStep, Item, ItemKey, Requirement, StepRef};
+pub use flow::{Flow, FlowFailure, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
+pub use metric::{Metric, Unit, WRITE_KINDS};
 pub use metrics::{
-    Better, EACH_LOCATION, Harm, Independent, METRICS, Measure, Metric, MetricName, MetricUnit,
-    OpLabel, Prerequisite, RowSelection, Stat, TestedBy,
+    Better, EACH_LOCATION, Harm, Independent, METRICS, Measure, MetricDefinition, MetricName,
+    MetricUnit, OpLabel, Prerequisite, RowSelection, Stat, TestedBy,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
@@ -68,7 +68,7 @@ pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
-pub use thresholds::{Cities, Objective, Operator, Period, Selection, Threshold};
+pub use thresholds::{LocationFilter, Objective, Operator, Period, Selection, Threshold};
 pub use trace::{LocationShare, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 

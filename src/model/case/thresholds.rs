@@ -1,26 +1,26 @@
 //! Thresholds and objectives: the limits that the results must meet, and what is optimized.
 
-use super::Figure;
+use super::Metric;
 
 /// A figure with the part of a case for which it is taken.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Selection {
     /// What is measured.
-    pub figure: Figure,
+    pub metric: Metric,
     /// The name of a namespace. Without one, the worst namespace counts; costs and traffic are
     /// added.
     pub namespace: Option<String>,
     /// For a figure of flows, the name of a client with steps. Without one, the worst flow counts.
     pub flow: Option<String>,
     /// Where it is measured.
-    pub cities: Cities,
+    pub locations: LocationFilter,
     /// When it is measured.
     pub period: Period,
 }
 
 /// The locations for which a figure is taken. For the load of servers, they are sites.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub enum Cities {
+pub enum LocationFilter {
     /// The operations of all locations form one sample.
     Together,
     /// Each location has a value of its own, and the worst one counts.
@@ -36,7 +36,7 @@ pub enum Cities {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Period {
     /// During the worst incident, if the case has incidents and
-    /// [`Figure::is_taken_during_incidents`]; otherwise the whole run.
+    /// [`Metric::is_taken_during_incidents`]; otherwise the whole run.
     Usual,
     /// From the end of the warm-up to that of the trial.
     WholeRun,
@@ -52,27 +52,27 @@ pub enum Period {
 
 impl Selection {
     /// The figure of a whole case, in its usual period.
-    pub fn new(figure: Figure) -> Selection {
+    pub fn new(metric: Metric) -> Selection {
         Selection {
-            figure,
+            metric,
             namespace: None,
             flow: None,
-            cities: Cities::Together,
+            locations: LocationFilter::Together,
             period: Period::Usual,
         }
     }
 
     /// Whether it has values before, during and after incidents.
     pub fn has_phases(&self) -> bool {
-        match self.cities {
-            Cities::Together => self.figure.has_phases(),
-            _ => self.figure.has_phases_at_locations(),
+        match self.locations {
+            LocationFilter::Together => self.metric.has_phases(),
+            _ => self.metric.has_phases_at_locations(),
         }
     }
 
     /// Whether it stands for the worst incident in a case that has any.
     pub fn is_taken_during_incidents(&self) -> bool {
-        self.period == Period::Usual && self.has_phases() && self.figure.is_taken_during_incidents()
+        self.period == Period::Usual && self.has_phases() && self.metric.is_taken_during_incidents()
     }
 
     /// Restricts the selection to the namespace with this name.
@@ -95,8 +95,8 @@ impl Selection {
 
     /// Replaces the locations.
     #[must_use]
-    pub fn in_cities(self, cities: Cities) -> Selection {
-        Selection { cities, ..self }
+    pub fn at_locations(self, locations: LocationFilter) -> Selection {
+        Selection { locations, ..self }
     }
 
     /// Replaces the period.
@@ -106,17 +106,17 @@ impl Selection {
     }
 
     /// The code of the location, if a single one is selected.
-    pub fn single_city(&self) -> Option<&str> {
-        match &self.cities {
-            Cities::One(code) => Some(code),
-            Cities::Together | Cities::Each | Cities::Side(_) => None,
+    pub fn single_location(&self) -> Option<&str> {
+        match &self.locations {
+            LocationFilter::One(code) => Some(code),
+            LocationFilter::Together | LocationFilter::Each | LocationFilter::Side(_) => None,
         }
     }
 }
 
-impl From<Figure> for Selection {
-    fn from(figure: Figure) -> Selection {
-        Selection::new(figure)
+impl From<Metric> for Selection {
+    fn from(metric: Metric) -> Selection {
+        Selection::new(metric)
     }
 }
 

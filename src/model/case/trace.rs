@@ -40,7 +40,7 @@ pub struct Trace {
     pub first_bad: Option<String>,
     /// Set if a trial finds that the file is gone or has changed since the check; the text is the
     /// reason. All clones share it, so the command can report it after the trials.
-    pub broken: Arc<OnceLock<String>>,
+    pub read_error: Arc<OnceLock<String>>,
 }
 
 impl Trace {
@@ -66,20 +66,20 @@ impl Trace {
         match TraceRows::open(&self.source, &self.reader) {
             Ok(rows) => Some(rows),
             Err(problem) => {
-                self.mark_broken(problem.on_one_line());
+                self.mark_unreadable(problem.on_one_line());
                 None
             }
         }
     }
 
     /// Records that the file is gone or has changed since the check. Only the first reason is kept.
-    pub fn mark_broken(&self, reason: String) {
-        self.broken.get_or_init(|| reason);
+    pub fn mark_unreadable(&self, reason: String) {
+        self.read_error.get_or_init(|| reason);
     }
 
-    /// The reason given to [`Trace::mark_broken`]; `None` if the trace is intact.
-    pub fn broken_reason(&self) -> Option<&str> {
-        self.broken.get().map(String::as_str)
+    /// The reason given to [`Trace::mark_unreadable`]; `None` if the trace is intact.
+    pub fn read_error(&self) -> Option<&str> {
+        self.read_error.get().map(String::as_str)
     }
 
     /// Whether the text is a time as written in the file.

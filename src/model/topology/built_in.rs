@@ -1,4 +1,4 @@
-//! Built-in locations: cities of large edge networks, and cloud regions. `tools/places.py`
+//! Built-in locations: cities of large edge networks, and cloud regions. `tools/locations.py`
 //! generates the table; do not edit it.
 
 use std::sync::LazyLock;
@@ -49,9 +49,9 @@ pub(crate) enum LocationKind {
 
 /// Sorted by name.
 static LOCATIONS: LazyLock<Vec<BuiltInLocation>> = LazyLock::new(|| {
-    let rows = include_str!("places.csv").lines().skip(1);
+    let rows = include_str!("locations.csv").lines().skip(1);
     let mut locations: Vec<BuiltInLocation> = rows
-        .map(|row| parse_row(row).unwrap_or_else(|| panic!("places.csv: {row}")))
+        .map(|row| parse_row(row).unwrap_or_else(|| panic!("locations.csv: {row}")))
         .collect();
 
     locations.sort_unstable_by_key(|location| location.name);
@@ -137,7 +137,7 @@ mod tests {
         assert_eq!(find(""), None);
     }
 
-    /// 344 codes and 108 cloud regions are the lines of the lists in `tools/places/`.
+    /// 344 codes and 108 cloud regions are the lines of the lists in `tools/locations/`.
     #[test]
     fn the_table_is_complete_and_names_are_unique() {
         assert_eq!(edge_cities().count(), 344);

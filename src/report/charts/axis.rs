@@ -174,11 +174,11 @@ impl Axis {
     }
 
     /// Drops each tick whose label would touch an earlier one, or leave `room`, if the axis runs
-    /// horizontally over `places`.
-    pub(super) fn thin_out(&mut self, places: Range<i32>, room: Range<i32>) {
+    /// horizontally over `positions`.
+    pub(super) fn thin_out(&mut self, positions: Range<i32>, room: Range<i32>) {
         let mut taken: Vec<Range<i32>> = Vec::new();
         for tick in std::mem::take(&mut self.ticks) {
-            let center = self.map(&tick.at, (places.start, places.end));
+            let center = self.map(&tick.at, (positions.start, positions.end));
             let left = center - tick.width / 2;
             let right = center + tick.width / 2;
 

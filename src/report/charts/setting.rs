@@ -60,7 +60,7 @@ impl Draw for Setting {
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
-        let y = self.figure_axis();
+        let y = self.metric_axis();
         let dots = self.dots(&y);
         let x = setting_axis(&dots);
         let frame = canvas.frame_for(TOP..BOTTOM, &x, &y);
@@ -129,7 +129,7 @@ impl Setting {
         self.shown().iter().map(|point| point.at)
     }
 
-    fn figure_axis(&self) -> Axis {
+    fn metric_axis(&self) -> Axis {
         let mut values: Vec<f64> = self
             .shown()
             .iter()
@@ -162,7 +162,7 @@ impl Setting {
             .settings()
             .filter(|&at| at > 0.0)
             .fold(f64::MAX, f64::min);
-        let place = |at: f64| {
+        let position = |at: f64| {
             if is_logarithmic {
                 log10(at.max(least / 10.0))
             } else {
@@ -174,7 +174,7 @@ impl Setting {
             .iter()
             .map(|point| Dot {
                 point,
-                x: place(point.at),
+                x: position(point.at),
                 y: point.value.number.filter(|&number| number <= y.high()),
             })
             .collect()

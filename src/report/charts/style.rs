@@ -3,7 +3,7 @@
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::Figure;
+use edgelag_model::case::Metric;
 
 /// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
 pub(super) const PX: i32 = 10;
@@ -71,11 +71,11 @@ pub enum Tone {
 
 impl Tone {
     /// The color of the bars and lines of a figure.
-    pub(crate) fn new(figure: Figure) -> Tone {
-        match figure {
-            Figure::StaleRate | Figure::Staleness(_) => Tone::Old,
-            Figure::Utilization => Tone::Neutral,
-            _ if figure.harm().is_some() => Tone::Failed,
+    pub(crate) fn new(metric: Metric) -> Tone {
+        match metric {
+            Metric::StaleRate | Metric::Staleness(_) => Tone::Old,
+            Metric::Utilization => Tone::Neutral,
+            _ if metric.harm().is_some() => Tone::Failed,
             _ => Tone::Neutral,
         }
     }

@@ -92,8 +92,8 @@ const N: Columns = &column(
 );
 const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
-const PLACE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
-const FIGURE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
+const SCOPE_WITH_LOCATION: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
+const METRIC_WITH_VALUE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
 const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 
 /// All tables, in the order of the guide.
@@ -101,18 +101,35 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
         about: "One row per estimate, for all metrics.",
-        groups: &[PLACE, OP, FIGURE, SAMPLE, PHASE, AXES],
+        groups: &[
+            SCOPE_WITH_LOCATION,
+            OP,
+            METRIC_WITH_VALUE,
+            SAMPLE,
+            PHASE,
+            AXES,
+        ],
     },
     TableFile {
         name: "trials.csv",
         about: "One row per metric and trial. Only with `--each-trial`.",
-        groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N, PHASE],
+        groups: &[
+            SCOPE_WITH_LOCATION,
+            OP,
+            METRIC,
+            STAT,
+            TRIAL,
+            OF_TRIAL,
+            UNIT,
+            N,
+            PHASE,
+        ],
     },
     TableFile {
         name: "latency.csv",
         about: "The cumulative distribution of latency.",
         groups: &[
-            PLACE,
+            SCOPE_WITH_LOCATION,
             OP,
             &column("share", "Share of successful operations, 0 to 1"),
             &column("latency_s", "Latency in seconds at that percentile"),
@@ -123,7 +140,7 @@ pub static TABLES: &[TableFile] = &[
         name: "staleness.csv",
         about: "The cumulative distribution of staleness at read time.",
         groups: &[
-            PLACE,
+            SCOPE_WITH_LOCATION,
             &column(
                 "measure",
                 "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)",
@@ -141,7 +158,7 @@ pub static TABLES: &[TableFile] = &[
         about: "How soon a write is seen: the probability that a read is fresh, by the time since \
                 the commit (t-visibility).",
         groups: &[
-            PLACE,
+            SCOPE_WITH_LOCATION,
             &column(
                 "source",
                 "`locations` (the share of them that serve the write from then on, as in the \
@@ -163,7 +180,7 @@ pub static TABLES: &[TableFile] = &[
         name: "causes.csv",
         about: "Stale reads by cause.",
         groups: &[
-            PLACE,
+            SCOPE_WITH_LOCATION,
             &column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
             &column(
                 "stale_reads",
@@ -179,7 +196,7 @@ pub static TABLES: &[TableFile] = &[
         name: "timeline.csv",
         about: "Metrics by slice of simulated time.",
         groups: &[
-            PLACE,
+            SCOPE_WITH_LOCATION,
             &column(
                 "from_s",
                 "Start of the slice, in seconds since the start of the trial",
@@ -211,7 +228,7 @@ pub static TABLES: &[TableFile] = &[
             SCOPE,
             &column("fault", "Name of the fault"),
             KIND_OF_FAULT,
-            FIGURE,
+            METRIC_WITH_VALUE,
             SAMPLE,
         ],
     },
@@ -247,7 +264,7 @@ pub static TABLES: &[TableFile] = &[
             &column(
                 "reason",
                 "Why the value does not decide: `too_few_samples`, `not_guaranteed`, `no_price`, \
-                 `not_simulated`, `untested`, `no_answers`, `overloaded`, or `not_allowed` if the \
+                 `not_simulated`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if the \
                  case exceeds a limit of its system",
             ),
             TRIALS,
@@ -326,7 +343,7 @@ pub static TABLES: &[TableFile] = &[
             &column("version", "Position in the key's order of writes"),
             &column(
                 "behind",
-                "Versions behind; only with `--judged`, like the next columns",
+                "Versions behind; only with `--verdicts`, like the next columns",
             ),
             &column("overdue_ns", "Age of staleness, in nanoseconds"),
             &column(

@@ -28,7 +28,7 @@ pub enum HistoryColumns {
     /// Only what clients observe.
     Observed,
     /// Also `behind`, `overdue_ns` and `violations`, with the verdicts of edgelag.
-    Judged,
+    Checked,
 }
 
 /// The number of columns before the verdicts.
@@ -47,7 +47,7 @@ pub fn write_history(
 ) -> Result<()> {
     let mut names = header("history.csv", &[]);
     let violations = match columns {
-        HistoryColumns::Judged => Some(history.violations()),
+        HistoryColumns::Checked => Some(history.violations()),
         HistoryColumns::Observed => {
             names.truncate(OBSERVED_COLUMNS);
             None
@@ -132,10 +132,10 @@ fn with_verdicts(line: Line, record: &Record, violated: ViolatedGuarantees) -> L
         line.plain(record.behind()).plain(overdue.as_nanos())
     };
 
-    let broken = Guarantee::ALL
+    let names = Guarantee::ALL
         .into_iter()
         .filter(|&guarantee| violated.contains(guarantee))
         .map(Guarantee::name)
         .join(" ");
-    line.plain(broken)
+    line.plain(names)
 }

@@ -1,6 +1,6 @@
 //! `thresholds.csv`: how each case does against each threshold, and its objective.
 
-use edgelag_experiment::{Assessment, Check, FigureValue};
+use edgelag_experiment::{Assessment, Check, MetricValue};
 use edgelag_model::case::{Objective, Selection};
 
 use super::csv_table::CsvTable;
@@ -13,7 +13,7 @@ struct ThresholdRow<'r> {
     text: &'r str,
     kind: &'static str,
     selection: &'r Selection,
-    value: Option<&'r FigureValue>,
+    value: Option<&'r MetricValue>,
     check: Option<&'r Check>,
     status: &'static str,
     reason: Option<&'static str>,
@@ -64,18 +64,18 @@ impl<'r> ThresholdRow<'r> {
     }
 
     fn to_line(&self, report: &Report, assessment: &Assessment) -> Line {
-        let figure = self.selection.figure;
+        let metric = self.selection.metric;
         let threshold = self.check.map(|check| &check.threshold);
         let estimate = self.value.map(|value| value.estimate);
 
         let key = Line::for_case(report.scenario, &assessment.case)
             .name(self.text)
             .plain(self.kind)
-            .plain(figure.name());
+            .plain(metric.name());
 
         with_scope(key, self.value)
             .optional_number(estimate.map(|estimate| estimate.value))
-            .plain(figure.unit().in_files().name())
+            .plain(metric.unit().in_files().name())
             .interval(estimate.and_then(|estimate| estimate.interval), csv_number)
             .name(threshold.map_or("", |threshold| threshold.operator.symbol()))
             .optional_number(threshold.map(|threshold| threshold.limit))
@@ -86,7 +86,7 @@ impl<'r> ThresholdRow<'r> {
 }
 
 /// Appends the namespace, the location and the phase of a value; empty cells without one.
-fn with_scope(line: Line, value: Option<&FigureValue>) -> Line {
+fn with_scope(line: Line, value: Option<&MetricValue>) -> Line {
     let Some(value) = value else {
         return line.name("").name("").name("");
     };

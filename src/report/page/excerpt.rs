@@ -3,7 +3,7 @@
 use maud::html;
 use serde::Serialize;
 
-use super::{STYLE, figures, folds, overview};
+use super::{STYLE, folds, gallery, overview};
 use crate::charts;
 use crate::summary::RunSummary;
 use crate::summary::illustration::Illustrations;
@@ -24,7 +24,7 @@ impl Excerpt {
     pub fn new(summary: &RunSummary, illustrations: &Illustrations, notes: &[String]) -> Excerpt {
         let details = html! {
             (overview::impacts_and_paths(illustrations))
-            (figures::gallery(illustrations))
+            (gallery::gallery(illustrations))
             (overview::setup(&summary.setup, notes))
             (folds::results(summary, illustrations))
             (folds::by_location(illustrations.by_location.as_ref()))

@@ -41,7 +41,7 @@ pub(super) fn results(summary: &RunSummary, illustrations: &Illustrations) -> Ma
 pub(super) fn all_metrics(tables: &[Table]) -> Markup {
     html! {
         @if !tables.is_empty() {
-            details #all-figures {
+            details #all-metrics {
                 summary { "All metrics, with 95% confidence intervals" }
                 @for block in &blocks(tables) { (table(block, Intervals::BelowValues)) }
             }

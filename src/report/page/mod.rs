@@ -4,8 +4,8 @@
 //! and all of them are escaped.
 
 mod excerpt;
-mod figures;
 mod folds;
+mod gallery;
 mod head;
 mod impact;
 mod overview;
@@ -173,7 +173,7 @@ impl PageContent {
             (overview::tiles(&illustrations.tiles))
             (overview::impacts_and_paths(illustrations))
             @for section in &self.parts { (part(section)) }
-            (figures::gallery(illustrations))
+            (gallery::gallery(illustrations))
             @if let Some(summary) = &self.summary { (folds::results(summary, illustrations)) }
         }
     }
@@ -186,7 +186,7 @@ fn part(part: &Part) -> Markup {
 
     html! {
         div .part {
-            @if let Some(chart) = &part.chart { (figures::figure(chart)) }
+            @if let Some(chart) = &part.chart { (gallery::figure(chart)) }
             section {
                 (heading(title, subtitle))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }

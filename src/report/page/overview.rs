@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::figures::drawing;
+use super::gallery::drawing;
 use super::impact::impact;
 use super::prose::with_code;
 use super::tables::class_of_mark;

@@ -42,7 +42,7 @@ pub(super) fn table(table: &Table, intervals: Intervals) -> Markup {
         .any(|column| !column.threshold.is_empty());
 
     html! {
-        table .cases[is_of_cases] .figures[!is_of_cases] .has-thresholds[has_thresholds]
+        table .cases[is_of_cases] .metrics[!is_of_cases] .has-thresholds[has_thresholds]
             .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
             @if is_of_cases { colgroup { col width=(width_of_names(table)); } }
@@ -164,7 +164,7 @@ pub(super) fn plain_table(grid: &Grid) -> Markup {
     let headings = rows.next().map(Vec::as_slice).unwrap_or_default();
 
     html! {
-        table .figures .stacked[headings.len() > 4] {
+        table .metrics .stacked[headings.len() > 4] {
             thead {
                 tr .headings {
                     @if let Some(corner) = headings.first() { td { (corner.text) } }

@@ -5,8 +5,8 @@ use std::ptr;
 
 use itertools::Itertools;
 
-use edgelag_experiment::{FigureValue, are_different};
-use edgelag_model::case::{Better, Figure, Selection, Unit};
+use edgelag_experiment::{MetricValue, are_different};
+use edgelag_model::case::{Better, Metric, Selection, Unit};
 
 use super::DecidedRun;
 use super::sheet::{Axis, Role, Series, Sheet};
@@ -60,8 +60,8 @@ pub(super) fn lines(
         all.map(|it| statement(run, sheet, it)).unique().collect()
     } else if sheet.axis == Axis::Single && breakdown.is_none_or(|it| it.axis != Axis::Phases) {
         let flows = match harm {
-            Some(harm) if harm.figure().is_of_flows() => None,
-            _ => with_role(Role::Default).find(|it| it.figure().is_of_flows()),
+            Some(harm) if harm.metric().is_of_flows() => None,
+            _ => with_role(Role::Default).find(|it| it.metric().is_of_flows()),
         };
         let mut lines = Vec::from_iter(flows.map(|it| statement(run, sheet, it)));
         match breakdown {
@@ -87,7 +87,7 @@ pub(super) fn lines(
 
 /// Such as `25% of reads are stale (edge cache), for up to 10 s`.
 fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
-    let (rate, share) = sheet.only_value(Figure::StaleRate)?;
+    let (rate, share) = sheet.only_value(Metric::StaleRate)?;
     let of = run.qualifiers(&rate.selection, Some(share));
     if share.is_guaranteed {
         return Some(format!("Reads{of} are never stale"));
@@ -108,10 +108,10 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
         None => format!("No stale reads{of} seen"),
     };
 
-    if let Some((series, longest)) = sheet.only_value(Figure::MAX_STALENESS)
+    if let Some((series, longest)) = sheet.only_value(Metric::MAX_STALENESS)
         && longest.value() > 0.0
     {
-        let time = amount(Figure::MAX_STALENESS, longest.value());
+        let time = amount(Metric::MAX_STALENESS, longest.value());
         let lead = if cause.is_some() {
             ","
         } else {
@@ -124,7 +124,7 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
             .filter(|&it| Some(it) != cause);
         let bound = longest.is_at_least.then(|| match longest.range() {
             (_, f64::INFINITY) => "longer is possible".to_owned(),
-            (_, bound) => format!("{} is possible", amount(Figure::MAX_STALENESS, bound)),
+            (_, bound) => format!("{} is possible", amount(Metric::MAX_STALENESS, bound)),
         });
         let remarks = own_cause
             .map(str::to_owned)
@@ -140,10 +140,10 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
 
 /// Such as `Read latency: p50 4.8 ms, p99 145 ms`; that of writes if nothing is read.
 fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
-    let line = |median: Figure, tail: Figure| {
+    let line = |median: Metric, tail: Metric| {
         let (series, p99) = sheet.only_value(tail)?;
         let of_median = Selection {
-            figure: median,
+            metric: median,
             ..series.selection.clone()
         };
         let p50 = &run.candidate(0).value(of_median).ok()?;
@@ -155,7 +155,7 @@ fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
             run.value_text(tail, p99)
         ))
     };
-    line(Figure::READ_P50, Figure::READ_P99).or_else(|| line(Figure::WRITE_P50, Figure::WRITE_P99))
+    line(Metric::READ_P50, Metric::READ_P99).or_else(|| line(Metric::WRITE_P50, Metric::WRITE_P99))
 }
 
 /// The lines of the metrics that differ most, in the order of the table.
@@ -174,7 +174,7 @@ fn largest_differences(
     if differing.is_empty() {
         let compared = sheet.series.iter().filter(|it| it.ranked(&focus).len() > 1);
         let labels = compared
-            .map(|it| it.figure().label_without_stat())
+            .map(|it| it.metric().label_without_stat())
             .unique()
             .collect_vec();
         let line = format!("No clear difference in {}", list_with(&labels, "or"));
@@ -190,10 +190,10 @@ fn largest_differences(
     // Another percentile of the same times would add little.
     let subject = |it: &&Series| {
         (
-            it.figure().label_without_stat(),
+            it.metric().label_without_stat(),
             it.selection.namespace.clone(),
             it.selection.flow.clone(),
-            it.selection.cities.clone(),
+            it.selection.locations.clone(),
         )
     };
     let largest: Vec<&Series> = differing
@@ -213,11 +213,11 @@ fn largest_differences(
 fn factor(series: &Series, subjects: &[usize]) -> f64 {
     const TINY_SHARE: f64 = 0.001;
 
-    let figure = series.figure();
-    let is_share = figure.unit() == Unit::Share;
+    let metric = series.metric();
+    let is_share = metric.unit() == Unit::Share;
     let values = series.ranked(subjects).into_iter().map(|(_, it)| {
         // A hit ratio of 90% means ten times as many misses as one of 99%.
-        let is_complement = is_share && figure.better() == Better::Higher;
+        let is_complement = is_share && metric.better() == Better::Higher;
         if is_complement {
             1.0 - it.value()
         } else {
@@ -226,7 +226,7 @@ fn factor(series: &Series, subjects: &[usize]) -> f64 {
     });
 
     let (lowest, highest) = values.minmax().into_option().unwrap_or_default();
-    let floor = figure.floor().max(if is_share { TINY_SHARE } else { 0.0 });
+    let floor = metric.floor().max(if is_share { TINY_SHARE } else { 0.0 });
     (highest / lowest.max(floor)).min(LARGE_FACTOR)
 }
 
@@ -264,13 +264,13 @@ fn trend(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Option<String> {
         first.value().min(last.value()),
         first.value().max(last.value()),
     );
-    let is_between = |it: &FigureValue| {
+    let is_between = |it: &MetricValue| {
         (low..=high).contains(&it.value())
             || series.are_alike(it, first)
             || series.are_alike(it, last)
     };
 
-    let text = |value| run.value_text(series.figure(), value);
+    let text = |value| run.value_text(series.metric(), value);
     let title = run.title(&series.selection, None);
     series
         .values()
@@ -280,7 +280,7 @@ fn trend(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Option<String> {
 
 /// The line of one series.
 pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> String {
-    let figure = series.figure();
+    let metric = series.metric();
     let focus = sheet.focus(run);
     let ranked = series.ranked(&focus);
     let title = match (sheet.axis, &ranked[..]) {
@@ -295,7 +295,7 @@ pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Str
             .map(|&it| run.cell_text(&series.cells[it]))
             .unwrap_or_default(),
         [(subject, value)] => {
-            let mut text = run.value_text(figure, value);
+            let mut text = run.value_text(metric, value);
             text += &match sheet.axis {
                 Axis::Single => String::new(),
                 Axis::Cases => format!(" with {}", sheet.subjects[subject].name),
@@ -310,7 +310,7 @@ pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Str
             text
         }
         _ if !series.differs(&focus) => {
-            let values = run.values_text(figure, ranked.iter().map(|&(_, value)| value));
+            let values = run.values_text(metric, ranked.iter().map(|&(_, value)| value));
             format!("{values} (no clear difference)")
         }
         _ => change(run, sheet, series, &ranked)
@@ -325,9 +325,9 @@ fn change(
     run: &DecidedRun,
     sheet: &Sheet,
     series: &Series,
-    ranked: &[(usize, &FigureValue)],
+    ranked: &[(usize, &MetricValue)],
 ) -> Option<String> {
-    let figure = series.figure();
+    let metric = series.metric();
     let preposition = match sheet.axis {
         Axis::Cases if sheet.subjects.len() == 2 => "with ",
         Axis::Phases => "",
@@ -336,7 +336,7 @@ fn change(
 
     let from = series.cells[0].value.as_ref().ok()?;
     let mut ends = ranked.last().into_iter().chain(ranked.first());
-    let &(subject, to) = ends.find(|(_, to)| are_different(figure, from, to))?;
+    let &(subject, to) = ends.find(|(_, to)| are_different(metric, from, to))?;
 
     let times = from.value().max(to.value()) / from.value().min(to.value());
     let direction = if to.value() > from.value() {
@@ -345,7 +345,7 @@ fn change(
         "lower"
     };
     let size = match times {
-        _ if figure.unit() == Unit::Share || !times.is_finite() => String::new(),
+        _ if metric.unit() == Unit::Share || !times.is_finite() => String::new(),
         _ if from.is_at_least || to.is_at_least => String::new(),
         2.0.. => format!(" ({}× {direction})", number(times)),
         _ => format!(
@@ -354,7 +354,7 @@ fn change(
         ),
     };
 
-    let (from, to) = (run.value_text(figure, from), run.value_text(figure, to));
+    let (from, to) = (run.value_text(metric, from), run.value_text(metric, to));
     Some(format!(
         "{from} → {to} {preposition}{}{size}",
         sheet.subjects[subject].name
@@ -366,7 +366,7 @@ fn tiers(
     run: &DecidedRun,
     sheet: &Sheet,
     series: &Series,
-    ranked: &[(usize, &FigureValue)],
+    ranked: &[(usize, &MetricValue)],
 ) -> String {
     let mut parts = Vec::new();
     let mut rest = ranked;
@@ -380,14 +380,14 @@ fn tiers(
             .map(|&(subject, _)| subject)
             .sorted()
             .collect_vec();
-        let values = run.values_text(series.figure(), tier.iter().map(|&(_, value)| value));
+        let values = run.values_text(series.metric(), tier.iter().map(|&(_, value)| value));
         parts.push(format!("{values} ({})", group_name(run, sheet, &subjects)));
     }
 
     let all = parts.join(", ");
     match &parts[..] {
         [best, _, .., worst] if all.chars().count() > MAX_LIST_CHARACTERS => {
-            match series.figure().better() {
+            match series.metric().better() {
                 Better::Neither => format!("lowest {best}, highest {worst}"),
                 Better::Lower | Better::Higher => format!("best {best}, worst {worst}"),
             }

@@ -112,7 +112,7 @@ impl Test {
             name: escape(&format!(
                 "{} ({})",
                 threshold.text,
-                threshold.selection.figure.label()
+                threshold.selection.metric.label()
             )),
             status: assessment.status_of(check),
             message: ruled_out.unwrap_or_else(|| check_in_words(run, case, check)),

@@ -2,9 +2,9 @@
 
 use itertools::Itertools;
 
-use edgelag_experiment::{Candidate, Decision, FigureValue, MainCause, digits_to_distinguish};
+use edgelag_experiment::{Candidate, Decision, MainCause, MetricValue, digits_to_distinguish};
 use edgelag_model::case::{
-    Better, Case, Cities, Figure, MetricName, Period, Selection, Stage, Timing, Unit,
+    Better, Case, LocationFilter, Metric, MetricName, Period, Selection, Stage, Timing, Unit,
 };
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
@@ -102,16 +102,16 @@ impl Incidents {
 impl DecidedRun<'_> {
     /// The name of a metric with its namespace, flow and location, such as `stale reads (pages)`.
     /// With a `value`, it names those that the value comes from.
-    pub(super) fn label(&self, selection: &Selection, value: Option<&FigureValue>) -> String {
-        selection.figure.label() + &self.qualifiers(selection, value)
+    pub(super) fn label(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
+        selection.metric.label() + &self.qualifiers(selection, value)
     }
 
     /// The part of [`DecidedRun::label`] in parentheses, after a space; may be empty.
-    pub(super) fn qualifiers(&self, selection: &Selection, value: Option<&FigureValue>) -> String {
+    pub(super) fn qualifiers(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
         let case = self.candidate(0).case();
         let mut flow = selection.flow.as_ref();
         let mut namespace = selection.namespace.as_ref();
-        let mut location = selection.single_city();
+        let mut location = selection.single_location();
 
         // If the worst value is zero, all parts have it.
         if let Some(value) = value.filter(|it| it.value() > 0.0) {
@@ -129,14 +129,14 @@ impl DecidedRun<'_> {
             .chain(namespace)
             .map(|it| short(it))
             .collect();
-        let location = match (location, &selection.cities) {
+        let location = match (location, &selection.locations) {
             (Some(name), _) => Some(self.names.location(name)),
-            (None, Cities::Each) => Some("worst location".to_owned()),
-            (None, Cities::Side(names)) => Some(match names.first() {
+            (None, LocationFilter::Each) => Some("worst location".to_owned()),
+            (None, LocationFilter::Side(names)) => Some(match names.first() {
                 Some(name) => self.names.location(name) + " side",
                 None => "worse side".to_owned(),
             }),
-            (None, Cities::Together | Cities::One(_)) => None,
+            (None, LocationFilter::Together | LocationFilter::One(_)) => None,
         };
         parts.extend(location.map(|it| shorten(&it, MAX_NAME_CHARACTERS)));
         if parts.is_empty() {
@@ -150,7 +150,7 @@ impl DecidedRun<'_> {
     pub(super) fn when(
         &self,
         selection: &Selection,
-        value: Option<&FigureValue>,
+        value: Option<&MetricValue>,
     ) -> Option<String> {
         if selection.period != Period::Usual {
             return self.incidents.when(&selection.period);
@@ -160,10 +160,10 @@ impl DecidedRun<'_> {
         }
         // Next to shares by phase, any other share would be taken for that of the incident.
         if !selection.is_taken_during_incidents() {
-            let time = match selection.figure {
-                Figure::Utilization => "at its highest",
-                Figure::LostWrites => "over the whole run",
-                figure if figure.unit() == Unit::Share && figure.is_diluted_by_calm() => {
+            let time = match selection.metric {
+                Metric::Utilization => "at its highest",
+                Metric::LostWrites => "over the whole run",
+                metric if metric.unit() == Unit::Share && metric.is_diluted_by_calm() => {
                     "over the whole run"
                 }
                 _ => return None,
@@ -177,7 +177,7 @@ impl DecidedRun<'_> {
     }
 
     /// [`DecidedRun::label`] and [`DecidedRun::when`].
-    pub(super) fn title(&self, selection: &Selection, value: Option<&FigureValue>) -> String {
+    pub(super) fn title(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
         let label = self.label(selection, value);
         match self.when(selection, value) {
             Some(when) => format!("{label} {when}"),
@@ -186,51 +186,51 @@ impl DecidedRun<'_> {
     }
 
     /// A value with its unit, and with enough digits to tell it from any threshold on it.
-    pub(super) fn value_text(&self, figure: Figure, value: &FigureValue) -> String {
-        let is_count_of_events = figure.unit() == Unit::Share
-            && figure.better() == Better::Lower
-            && figure.main_measure().metric != MetricName::Utilization;
+    pub(super) fn value_text(&self, metric: Metric, value: &MetricValue) -> String {
+        let is_count_of_events = metric.unit() == Unit::Share
+            && metric.better() == Better::Lower
+            && metric.main_measure().metric != MetricName::Utilization;
         if value.value() == 0.0 && value.is_guaranteed {
             return "never".to_owned();
         }
-        if value.value() == 0.0 && (is_count_of_events || figure == Figure::MAX_STALENESS) {
+        if value.value() == 0.0 && (is_count_of_events || metric == Metric::MAX_STALENESS) {
             return "none seen".to_owned();
         }
 
-        value_text(figure, value, self.extra_digits(figure, value))
+        value_text(metric, value, self.extra_digits(metric, value))
     }
 
     /// [`DecidedRun::value_text`] for a place that has no room for the interval. It is marked if
     /// that is very wide.
-    pub(super) fn text_without_interval(&self, figure: Figure, value: &FigureValue) -> String {
-        let mark = if is_uncertain(figure, value) {
+    pub(super) fn text_without_interval(&self, metric: Metric, value: &MetricValue) -> String {
+        let mark = if is_uncertain(metric, value) {
             UNCERTAIN
         } else {
             ""
         };
-        format!("{mark}{}", self.value_text(figure, value))
+        format!("{mark}{}", self.value_text(metric, value))
     }
 
     /// The interval of a value, rounded like [`DecidedRun::value_text`]; may be empty.
-    pub(super) fn interval_text(&self, figure: Figure, value: &FigureValue) -> String {
-        interval_with(figure, value, self.extra_digits(figure, value))
+    pub(super) fn interval_text(&self, metric: Metric, value: &MetricValue) -> String {
+        interval_with(metric, value, self.extra_digits(metric, value))
     }
 
-    fn extra_digits(&self, figure: Figure, value: &FigureValue) -> u8 {
+    fn extra_digits(&self, metric: Metric, value: &MetricValue) -> u8 {
         let thresholds = self
             .thresholds
             .iter()
-            .filter(|it| it.selection.figure == figure);
+            .filter(|it| it.selection.metric == metric);
         let digits = thresholds
-            .map(|threshold| digits_to_distinguish(figure, value.value(), threshold.limit));
+            .map(|threshold| digits_to_distinguish(metric, value.value(), threshold.limit));
         digits.max().unwrap_or(0)
     }
 
     /// The range of values that tie, such as `243–253 ms`.
     pub(super) fn values_text<'v>(
         &self,
-        figure: Figure,
-        values: impl Iterator<Item = &'v FigureValue>,
+        metric: Metric,
+        values: impl Iterator<Item = &'v MetricValue>,
     ) -> String {
         let ends = values.minmax_by(|a, b| {
             let by_value = a.value().total_cmp(&b.value());
@@ -240,18 +240,18 @@ impl DecidedRun<'_> {
             return String::new();
         };
         if low.value() == 0.0 && high.value() == 0.0 {
-            return self.value_text(figure, high);
+            return self.value_text(metric, high);
         }
         range(
-            &self.value_text(figure, low),
-            &self.value_text(figure, high),
+            &self.value_text(metric, low),
+            &self.value_text(metric, high),
         )
     }
 
     /// The value of a cell, or why it has none.
     pub(super) fn cell_text(&self, cell: &Cell) -> String {
         match &cell.value {
-            Ok(value) => self.value_text(cell.selection.figure, value),
+            Ok(value) => self.value_text(cell.selection.metric, value),
             Err(missing) => missing_text(*missing).to_owned(),
         }
     }

@@ -8,7 +8,7 @@ mod findings;
 pub(crate) mod illustration;
 pub(crate) mod junit;
 mod labels;
-pub(crate) mod live_figures;
+pub(crate) mod live_metrics;
 mod markdown;
 mod names;
 pub(crate) mod sample;

@@ -11,7 +11,7 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_experiment::Candidate;
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{
-    Case, Figure, Flow, FlowStep, Incident, IncidentKind, Namespace, Stream, Timing,
+    Case, Flow, FlowStep, Incident, IncidentKind, Metric, Namespace, Stream, Timing,
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
@@ -338,7 +338,7 @@ fn writes(case: &Case) -> Vec<String> {
         .map(|seconds| {
             format!(
                 "a write after each miss, kept for {}",
-                amount(Figure::FLOW_P50, seconds)
+                amount(Metric::FLOW_P50, seconds)
             )
         })
         .unique()
@@ -436,7 +436,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
         text += &match (after.least(), after.most()) {
             (least, most) if least == most => format!(" after {}", time(most)),
             (_, Duration::MAX) => {
-                let median = amount(Figure::FLOW_P50, after.median().as_secs_f64());
+                let median = amount(Metric::FLOW_P50, after.median().as_secs_f64());
                 format!(" after a random time (median {median})")
             }
             (least, most) => format!(" after {} to {}", time(least), time(most)),
@@ -565,10 +565,10 @@ fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
     let Some(fault) =
         fault.filter(|fault| fault.kind != FaultKind::Partition && fault.location.is_none())
     else {
-        return locations(case, incident.places.iter().copied());
+        return locations(case, incident.locations.iter().copied());
     };
     let FaultEffect::Link { ends, .. } = &fault.effect else {
-        return locations(case, incident.places.iter().copied());
+        return locations(case, incident.locations.iter().copied());
     };
 
     let end = |is_included: &[bool]| {
@@ -649,7 +649,7 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
 
     let cost = |case: usize| {
         candidates[case]
-            .value(Figure::Cost)
+            .value(Metric::Cost)
             .ok()
             .map(|it| it.value())
     };

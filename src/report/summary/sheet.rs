@@ -6,9 +6,9 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_base::NamespaceIx;
-use edgelag_experiment::{Assessment, FigureValue, Missing, Status, are_different, has_gap};
+use edgelag_experiment::{Assessment, MetricValue, Missing, Status, are_different, has_gap};
 use edgelag_model::case::{
-    Better, Case, Cities, Figure, Namespace, OpLabel, Period, Selection, Threshold, Unit,
+    Better, Case, LocationFilter, Metric, Namespace, OpLabel, Period, Selection, Threshold, Unit,
 };
 use edgelag_scenario::text::escape;
 
@@ -19,36 +19,36 @@ use super::{DecidedRun, Extent};
 const MAX_PARTS: usize = 8;
 
 /// What every fault and peak is judged by.
-const OF_INCIDENTS: [Figure; 6] = [
-    Figure::ReadErrorRate,
-    Figure::WriteErrorRate,
-    Figure::READ_P99,
-    Figure::WRITE_P99,
-    Figure::OriginRequests,
-    Figure::RECOVERY,
+const OF_INCIDENTS: [Metric; 6] = [
+    Metric::ReadErrorRate,
+    Metric::WriteErrorRate,
+    Metric::READ_P99,
+    Metric::WRITE_P99,
+    Metric::OriginRequests,
+    Metric::RECOVERY,
 ];
 
 /// What a fix may cost.
-const TRADE_OFFS: [Figure; 7] = [
-    Figure::FLOW_P99,
-    Figure::READ_P50,
-    Figure::READ_P99,
-    Figure::WRITE_P99,
-    Figure::OriginRequests,
-    Figure::Utilization,
-    Figure::Cost,
+const TRADE_OFFS: [Metric; 7] = [
+    Metric::FLOW_P99,
+    Metric::READ_P50,
+    Metric::READ_P99,
+    Metric::WRITE_P99,
+    Metric::OriginRequests,
+    Metric::Utilization,
+    Metric::Cost,
 ];
 
 /// What the report of a single case leads with, after its thresholds and harms.
-const HEADLINE: [Figure; 8] = [
-    Figure::FlowFailures,
-    Figure::StaleRate,
-    Figure::MAX_STALENESS,
-    Figure::READ_P50,
-    Figure::READ_P99,
-    Figure::Cost,
-    Figure::WRITE_P99,
-    Figure::OriginRequests,
+const HEADLINE: [Metric; 8] = [
+    Metric::FlowFailures,
+    Metric::StaleRate,
+    Metric::MAX_STALENESS,
+    Metric::READ_P50,
+    Metric::READ_P99,
+    Metric::Cost,
+    Metric::WRITE_P99,
+    Metric::OriginRequests,
 ];
 
 /// Metrics by subjects.
@@ -104,7 +104,7 @@ pub(super) enum Role<'a> {
 pub(super) struct Cell {
     /// That of the series, narrowed to the subject. A threshold has the period that decided it.
     pub(super) selection: Selection,
-    pub(super) value: Result<FigureValue, Missing>,
+    pub(super) value: Result<MetricValue, Missing>,
     /// Only if it was checked against a threshold.
     pub(super) status: Option<Status>,
 }
@@ -149,12 +149,12 @@ impl<'a> Sheet<'a> {
         // An error rate of a third can be a total outage for a third of the time.
         let has_errors = metrics
             .iter()
-            .any(|(it, _)| matches!(it.figure, Figure::ReadErrorRate | Figure::WriteErrorRate));
-        let outage = (has_errors && run.incidents.are_timed()).then_some(Figure::LongestOutage);
+            .any(|(it, _)| matches!(it.metric, Metric::ReadErrorRate | Metric::WriteErrorRate));
+        let outage = (has_errors && run.incidents.are_timed()).then_some(Metric::LongestOutage);
 
-        for figure in outage.into_iter().chain(HEADLINE) {
-            if metrics.iter().all(|(it, _)| it.figure != figure) {
-                let sides = by_side(&run.cases(), figure.into());
+        for metric in outage.into_iter().chain(HEADLINE) {
+            if metrics.iter().all(|(it, _)| it.metric != metric) {
+                let sides = by_side(&run.cases(), metric.into());
                 metrics.extend(sides.into_iter().map(|it| (it, Role::Default)));
             }
         }
@@ -190,7 +190,7 @@ impl<'a> Sheet<'a> {
                 .chain(of_incidents.map(|it| (it, Role::Default)))
                 .collect();
             metrics.retain(|(it, _)| {
-                it.period == Period::Usual && (it.has_phases() || it.figure == Figure::RECOVERY)
+                it.period == Period::Usual && (it.has_phases() || it.metric == Metric::RECOVERY)
             });
             return Some(Sheet::fill(run, Axis::Phases, phases(run, extent), metrics));
         }
@@ -267,7 +267,7 @@ impl<'a> Sheet<'a> {
     pub(super) fn merge_sides(&mut self) {
         let mut merged: Vec<Series> = Vec::new();
         for mut series in self.series.drain(..) {
-            if !matches!(series.selection.cities, Cities::Side(_)) {
+            if !matches!(series.selection.locations, LocationFilter::Side(_)) {
                 merged.push(series);
                 continue;
             }
@@ -299,8 +299,8 @@ impl<'a> Sheet<'a> {
     }
 
     /// The first series of a figure with its value, in a sheet of one subject.
-    pub(super) fn only_value(&self, figure: Figure) -> Option<(&Series<'a>, &FigureValue)> {
-        let series = self.series.iter().find(|it| it.figure() == figure)?;
+    pub(super) fn only_value(&self, metric: Metric) -> Option<(&Series<'a>, &MetricValue)> {
+        let series = self.series.iter().find(|it| it.metric() == metric)?;
         Some((series, series.values().next()?))
     }
 
@@ -321,20 +321,20 @@ impl<'a> Sheet<'a> {
 }
 
 impl Series<'_> {
-    pub(super) fn figure(&self) -> Figure {
-        self.selection.figure
+    pub(super) fn metric(&self) -> Metric {
+        self.selection.metric
     }
 
     /// Its selection, in a form that the two sides of a partition share.
     fn on_either_side(&self) -> Selection {
         let mut selection = self.selection.clone();
-        if let Cities::Side(locations) = &mut selection.cities {
+        if let LocationFilter::Side(locations) = &mut selection.locations {
             locations.clear();
         }
         selection
     }
 
-    pub(super) fn values(&self) -> impl Iterator<Item = &FigureValue> {
+    pub(super) fn values(&self) -> impl Iterator<Item = &MetricValue> {
         self.cells.iter().flat_map(|cell| &cell.value)
     }
 
@@ -343,7 +343,7 @@ impl Series<'_> {
     }
 
     /// Those of the subjects that have a value, the best first.
-    pub(super) fn ranked(&self, subjects: &[usize]) -> Vec<(usize, &FigureValue)> {
+    pub(super) fn ranked(&self, subjects: &[usize]) -> Vec<(usize, &MetricValue)> {
         let value_of = |&subject: &usize| Some((subject, self.cells[subject].value.as_ref().ok()?));
         let badness = |subject: usize| self.cells[subject].badness();
 
@@ -357,8 +357,8 @@ impl Series<'_> {
     }
 
     /// Whether two values would mean the same to a reader if they were exact.
-    pub(super) fn are_alike(&self, a: &FigureValue, b: &FigureValue) -> bool {
-        a.is_guaranteed == b.is_guaranteed && !has_gap(self.figure(), a.value(), b.value())
+    pub(super) fn are_alike(&self, a: &MetricValue, b: &MetricValue) -> bool {
+        a.is_guaranteed == b.is_guaranteed && !has_gap(self.metric(), a.value(), b.value())
     }
 
     /// Whether its cells are not all alike, even if only by chance.
@@ -377,7 +377,7 @@ impl Series<'_> {
         ends.any(|(_, end)| {
             ranked
                 .iter()
-                .any(|(_, it)| are_different(self.figure(), end, it))
+                .any(|(_, it)| are_different(self.metric(), end, it))
         })
     }
 }
@@ -422,7 +422,7 @@ impl Cell {
     /// Orders the cells of a metric from the best value to the worst; `None` without a value.
     fn badness(&self) -> Option<(f64, bool)> {
         let value = self.value.as_ref().ok()?;
-        let number = match self.selection.figure.better() {
+        let number = match self.selection.metric.better() {
             Better::Higher => -value.value(),
             Better::Lower | Better::Neither => value.value(),
         };
@@ -432,7 +432,7 @@ impl Cell {
     /// How many times its value is the least that is a harm; `None` if it is less, or if a
     /// threshold says what is acceptable.
     pub(super) fn harm(&self) -> Option<f64> {
-        let least = self.selection.figure.harm()?.least();
+        let least = self.selection.metric.harm()?.least();
         let times = self.value.as_ref().ok()?.value() / least;
         (times >= 1.0 && self.status.is_none()).then_some(times)
     }
@@ -462,26 +462,26 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     }
 
     let defaults = match extent {
-        Extent::Everything => Figure::all().collect(),
+        Extent::Everything => Metric::all().collect(),
         Extent::Usual if run.asks_nothing() => defaults(run),
         Extent::Usual => Vec::new(),
         Extent::WithTradeOffs => TRADE_OFFS.to_vec(),
     };
-    let harms = Figure::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
+    let harms = Metric::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
     let harms: Vec<_> = harms.map(|it| (it, Role::Harm)).collect();
 
-    for (figure, role) in harms
+    for (metric, role) in harms
         .into_iter()
         .chain(defaults.into_iter().map(|it| (it, Role::Default)))
     {
         // A threshold on the worst namespace covers each of them.
-        if metrics.iter().all(|(it, _)| *it != figure.into()) {
+        if metrics.iter().all(|(it, _)| *it != metric.into()) {
             if extent == Extent::Everything {
-                let on_both_sides = by_namespace_or_flow(&cases, figure.into());
+                let on_both_sides = by_namespace_or_flow(&cases, metric.into());
                 metrics.extend(on_both_sides.into_iter().map(|it| (it, role)));
             }
             metrics.extend(
-                split(&cases, figure.into())
+                split(&cases, metric.into())
                     .into_iter()
                     .map(|it| (it, role)),
             );
@@ -491,7 +491,7 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     if run.incidents.are_timed() {
         let are_of_incidents = metrics.iter().filter(|(it, role)| {
             // A threshold is checked in each phase.
-            it.figure.harm().is_some()
+            it.metric.harm().is_some()
                 && it.is_taken_during_incidents()
                 && !matches!(role, Role::Threshold(_))
         });
@@ -510,28 +510,28 @@ fn is_harm_beyond_incidents(run: &DecidedRun, calm: &Selection) -> bool {
     run.decision.candidates.iter().any(|candidate| {
         let value = |selection: &Selection| candidate.value(selection).map_or(0.0, |it| it.value());
         let during = value(&calm.clone().in_period(Period::Usual));
-        value(calm) >= calm.figure.floor() && value(calm) > during
+        value(calm) >= calm.metric.floor() && value(calm) > during
     })
 }
 
-fn defaults(run: &DecidedRun) -> Vec<Figure> {
-    let mut figures = Figure::DEFAULTS.to_vec();
+fn defaults(run: &DecidedRun) -> Vec<Metric> {
+    let mut metrics = Metric::DEFAULTS.to_vec();
 
     // Without caches, every read is an origin request.
     let mut namespaces = run.cases().into_iter().flat_map(|case| &case.namespaces);
     if !namespaces.any(Namespace::has_caches) {
-        figures.retain(|&it| it != Figure::OriginRequests);
+        metrics.retain(|&it| it != Metric::OriginRequests);
     }
 
     // A closed loop sends less when responses are slow, so its throughput is a result.
     let mut closed_loops = run.cases().into_iter().flat_map(Case::closed_loop_clients);
     if !run.is_single() || closed_loops.next().is_some() {
-        figures.push(Figure::Throughput);
+        metrics.push(Metric::Throughput);
     }
     if run.incidents.are_timed() {
-        figures.extend(OF_INCIDENTS);
+        metrics.extend(OF_INCIDENTS);
     }
-    figures.into_iter().unique().collect()
+    metrics.into_iter().unique().collect()
 }
 
 /// A selection for each namespace, flow and side, so that none hides the others.
@@ -542,35 +542,39 @@ fn split(cases: &[&Case], selection: Selection) -> Vec<Selection> {
 
 /// The two sides of a partition fare so differently that their mean describes neither.
 fn by_side(cases: &[&Case], selection: Selection) -> Vec<Selection> {
-    let is_share_by_location = selection.figure.unit() == Unit::Share
-        && selection.figure.has_phases_at_locations()
-        && !selection.figure.is_of_sites();
+    let is_share_by_location = selection.metric.unit() == Unit::Share
+        && selection.metric.has_phases_at_locations()
+        && !selection.metric.is_of_sites();
     match cases.iter().map(|case| case.sides()).all_equal_value() {
-        Ok(Some(sides)) if is_share_by_location && selection.cities == Cities::Together => {
-            sides.map(|side| selection.clone().in_cities(side)).to_vec()
+        Ok(Some(sides))
+            if is_share_by_location && selection.locations == LocationFilter::Together =>
+        {
+            sides
+                .map(|side| selection.clone().at_locations(side))
+                .to_vec()
         }
         _ => vec![selection],
     }
 }
 
 fn by_namespace_or_flow(cases: &[&Case], selection: Selection) -> Vec<Selection> {
-    let figure = selection.figure;
+    let metric = selection.metric;
     let is_narrowed = selection.namespace.is_some() || selection.flow.is_some();
-    let is_of_whole = matches!(figure, Figure::Cost | Figure::Throughput) || figure.is_of_sites();
+    let is_of_whole = matches!(metric, Metric::Cost | Metric::Throughput) || metric.is_of_sites();
     if is_narrowed || is_of_whole {
         return vec![selection];
     }
 
-    let is_of_reads = figure.measures().iter().all(|it| it.op == OpLabel::READ);
+    let is_of_reads = metric.measures().iter().all(|it| it.op == OpLabel::READ);
     let mut parts = IndexSet::new();
     for case in cases {
-        if figure.is_of_flows() && case.flows.len() > 1 {
+        if metric.is_of_flows() && case.flows.len() > 1 {
             parts.extend(
                 case.flows
                     .iter()
                     .map(|it| selection.clone().of_flow(&it.name)),
             );
-        } else if figure.is_of_flows() || case.namespaces.len() == 1 {
+        } else if metric.is_of_flows() || case.namespaces.len() == 1 {
             return vec![selection];
         } else if is_of_reads {
             parts.extend(read_namespaces(case).map(|it| selection.clone().in_namespace(it)));

@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Missing, Solution, Status};
-use edgelag_model::case::{Figure, MetricName, Period, Selection, Stat};
+use edgelag_model::case::{Metric, MetricName, Period, Selection, Stat};
 
 use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
@@ -165,13 +165,13 @@ pub(super) fn rows(run: &DecidedRun, sheet: &Sheet) -> Vec<usize> {
 }
 
 fn has_percentiles(run: &DecidedRun, series: &Series) -> bool {
-    let stats = series.figure().main_measure().definition().stats;
+    let stats = series.metric().main_measure().definition().stats;
     stats.contains(&Stat::P50) && run.candidate(0).value(with_stat(series, Stat::P50)).is_ok()
 }
 
 fn with_stat(series: &Series, stat: Stat) -> Selection {
     Selection {
-        figure: series.figure().with_stat(stat),
+        metric: series.metric().with_stat(stat),
         ..series.selection.clone()
     }
 }
@@ -187,9 +187,9 @@ struct Layout<'a> {
 impl<'a> Layout<'a> {
     fn new(run: &'a DecidedRun<'a>, sheet: &'a Sheet<'a>) -> Layout<'a> {
         let is_harmful_error_rate = |series: &Series| {
-            let figure = series.figure();
-            figure.main_measure().metric == MetricName::ErrorRate
-                && series.values().any(|it| it.value() >= figure.floor())
+            let metric = series.metric();
+            metric.main_measure().metric == MetricName::ErrorRate
+                && series.values().any(|it| it.value() >= metric.floor())
         };
         let has_errors = sheet.series.iter().any(is_harmful_error_rate);
         Layout {
@@ -208,7 +208,7 @@ impl<'a> Layout<'a> {
             let texts = [
                 self.run.cell_text(cell),
                 value
-                    .map(|it| self.run.interval_text(series.figure(), it))
+                    .map(|it| self.run.interval_text(series.metric(), it))
                     .unwrap_or_default(),
                 self.requirement(series),
                 self.run
@@ -218,7 +218,7 @@ impl<'a> Layout<'a> {
             ];
             rows.push(TableRow {
                 mark: cell.status.map(Mark::from),
-                name: self.heading(series.figure(), &self.run.title(&cell.selection, value)),
+                name: self.heading(series.metric(), &self.run.title(&cell.selection, value)),
                 cells: texts.map(TableCell::plain).to_vec(),
             });
         }
@@ -244,11 +244,11 @@ impl<'a> Layout<'a> {
                     status: None,
                 })
             });
-            let label = series.figure().label_without_stat()
+            let label = series.metric().label_without_stat()
                 + &self.run.qualifiers(&series.selection, None);
             rows.push(TableRow {
                 mark: None,
-                name: self.heading(series.figure(), &label),
+                name: self.heading(series.metric(), &label),
                 cells: cells.to_vec(),
             });
         }
@@ -268,7 +268,7 @@ impl<'a> Layout<'a> {
         };
         let rows = self.sheet.series.iter().map(|series| TableRow {
             mark: None,
-            name: self.heading(series.figure(), &self.run.label(&series.selection, None)),
+            name: self.heading(series.metric(), &self.run.label(&series.selection, None)),
             cells: series.cells.iter().map(cell).collect(),
         });
 
@@ -373,14 +373,14 @@ impl<'a> Layout<'a> {
                 .replace(" the ", " "),
             threshold: self.requirement(series),
             ..TableColumn::titled(
-                self.heading(series.figure(), &self.run.label(&series.selection, None)),
+                self.heading(series.metric(), &self.run.label(&series.selection, None)),
             )
         }
     }
 
-    fn heading(&self, figure: Figure, label: &str) -> String {
+    fn heading(&self, metric: Metric, label: &str) -> String {
         let mut heading = capitalized(label);
-        if self.has_errors && figure.main_measure().metric == MetricName::Latency {
+        if self.has_errors && metric.main_measure().metric == MetricName::Latency {
             heading.push(FOOTNOTE);
         }
         heading
@@ -397,14 +397,14 @@ impl<'a> Layout<'a> {
 
     /// A value, with its interval if that contains its limit, or a mark if it is very wide.
     fn cell(&self, cell: &Cell) -> TableCell {
-        let figure = cell.selection.figure;
+        let metric = cell.selection.metric;
         let mut shown = TableCell::plain(self.run.cell_text(cell));
         if let Ok(value) = &cell.value {
-            shown.interval = self.run.interval_text(figure, value);
+            shown.interval = self.run.interval_text(metric, value);
             if cell.status == Some(Status::Inconclusive) && !shown.interval.is_empty() {
                 shown.text += &format!(" ({})", shown.interval);
             } else if cell.status.is_none() {
-                shown.text = self.run.text_without_interval(figure, value);
+                shown.text = self.run.text_without_interval(metric, value);
             }
         }
         shown

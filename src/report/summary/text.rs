@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_figure_is_never_broken() {
+    fn a_value_never_wraps() {
         for filler in 60..WIDTH {
             let text = format!("{} read p99 150 ms, and more words", "x".repeat(filler));
             let lines = fill(&unbreakable_pieces(&text), " ", "", "  ");

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{Attempt, Check, Doubt, Lack, Missing, Solution, Solutions, Status};
-use edgelag_model::case::{Figure, Objective};
+use edgelag_model::case::{Metric, Objective};
 use edgelag_scenario::SearchNumber;
 use edgelag_scenario::text::escape;
 
@@ -142,7 +142,7 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         "{superlative} {}{condition}: {} ({})",
         run.title(selection, None),
         run.names.alternatives(&chosen),
-        run.values_text(selection.figure, values)
+        run.values_text(selection.metric, values)
     )];
     lines.extend(unranked(run, objective));
 
@@ -360,7 +360,7 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
 /// decide an inconclusive check.
 pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> String {
     let selection = &check.threshold.selection;
-    let figure = selection.figure;
+    let metric = selection.metric;
     let title = run.title(selection, check.value.as_ref().ok());
     let must = format!("must be {}", limit(&check.threshold));
 
@@ -370,21 +370,21 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         Err(missing) => {
             return format!(
                 "{title} unknown ({must}): {}",
-                why_missing(*missing, figure)
+                why_missing(*missing, metric)
             );
         }
     };
 
-    let precisely = |number| amount_with(figure, number, 1);
+    let precisely = |number| amount_with(metric, number, 1);
     let bounds = match (value.estimate.interval, check.status) {
-        (Some((_, high)), Status::Inconclusive) if figure.is_maximum() && high.is_finite() => {
+        (Some((_, high)), Status::Inconclusive) if metric.is_maximum() && high.is_finite() => {
             format!("up to {} possible; ", precisely(high))
         }
-        _ if figure.is_maximum() || value.is_at_least => String::new(),
+        _ if metric.is_maximum() || value.is_at_least => String::new(),
         (Some((low, high)), Status::Inconclusive) => {
             format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
         }
-        _ => match run.interval_text(figure, value).as_str() {
+        _ => match run.interval_text(metric, value).as_str() {
             "" => String::new(),
             interval => format!("95% CI {interval}; "),
         },
@@ -394,7 +394,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         (Status::Fail, _) => run
             .cause(case, selection)
             .map(|it| format!("; cause: {it}")),
-        (_, Some(Doubt::NotGuaranteed)) if figure.is_maximum() => {
+        (_, Some(Doubt::NotGuaranteed)) if metric.is_maximum() => {
             Some("; no run can prove a maximum, so limit a percentile".to_owned())
         }
         (_, Some(Doubt::NotGuaranteed)) => {
@@ -406,19 +406,19 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         }),
         (_, None) => None,
     };
-    let text = run.value_text(figure, value);
+    let text = run.value_text(metric, value);
     format!(
         "{title} {text} ({bounds}{must}){}",
         remark.unwrap_or_default()
     )
 }
 
-fn why_missing(missing: Missing, figure: Figure) -> &'static str {
+fn why_missing(missing: Missing, metric: Metric) -> &'static str {
     match missing {
         Missing::NotSimulated => "the scenario does not simulate it",
         Missing::NoPrice => "no price is known",
-        Missing::NoAnswers if figure.is_of_flows() => "every flow failed",
-        Missing::NoAnswers => "every request failed",
+        Missing::NoResponses if metric.is_of_flows() => "every flow failed",
+        Missing::NoResponses => "every request failed",
         Missing::Untested(lack) => match lack {
             Lack::Writes => "nothing is written",
             Lack::Reads => "nothing is read, so the caches stay empty",

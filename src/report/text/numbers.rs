@@ -1,7 +1,7 @@
 //! Values as text: few digits, each in its natural unit.
 
-use edgelag_experiment::{Bound, FigureValue, MAX_EXTRA_DIGITS, Missing, Rounded};
-use edgelag_model::case::{Figure, Operator, Threshold, Unit};
+use edgelag_experiment::{Bound, MAX_EXTRA_DIGITS, MetricValue, Missing, Rounded};
+use edgelag_model::case::{Metric, Operator, Threshold, Unit};
 use edgelag_stats::Estimate;
 
 /// Stands before a time of which only a lower bound is known.
@@ -12,14 +12,14 @@ pub const UNCERTAIN: &str = "~";
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
 /// A value of a figure with its unit, such as `4.8 ms`.
-pub fn amount(figure: Figure, value: f64) -> String {
-    amount_with(figure, value, 0)
+pub fn amount(metric: Metric, value: f64) -> String {
+    amount_with(metric, value, 0)
 }
 
-pub(crate) fn amount_with(figure: Figure, value: f64, extra_digits: u8) -> String {
+pub(crate) fn amount_with(metric: Metric, value: f64, extra_digits: u8) -> String {
     with_unit(
-        Rounded::from_figure(figure, value, extra_digits),
-        figure.unit(),
+        Rounded::from_metric(metric, value, extra_digits),
+        metric.unit(),
     )
 }
 
@@ -41,8 +41,8 @@ pub fn exact_time(seconds: f64) -> String {
 
 /// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
 /// open between two bounds, it has both, such as `4.8 s (≤ 15 s)`.
-pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
-    let text = amount_with(figure, value.value(), extra_digits);
+pub fn value_text(metric: Metric, value: &MetricValue, extra_digits: u8) -> String {
+    let text = amount_with(metric, value.value(), extra_digits);
     if !value.is_at_least || value.value().is_infinite() {
         return text;
     }
@@ -51,7 +51,7 @@ pub fn value_text(figure: Figure, value: &FigureValue, extra_digits: u8) -> Stri
     if highest.is_infinite() {
         return format!("{AT_LEAST}{text}");
     }
-    format!("{text} (≤ {})", amount_with(figure, highest, extra_digits))
+    format!("{text} (≤ {})", amount_with(metric, highest, extra_digits))
 }
 
 /// Stands for a value that exists, but is not known.
@@ -63,51 +63,51 @@ pub(crate) fn missing_text(missing: Missing) -> &'static str {
         Missing::NotSimulated => NOT_SIMULATED,
         Missing::NoPrice => UNKNOWN,
         Missing::Untested(_) => "untested",
-        Missing::NoAnswers => "all failed",
+        Missing::NoResponses => "all failed",
     }
 }
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
-pub(crate) fn is_uncertain(figure: Figure, value: &FigureValue) -> bool {
+pub(crate) fn is_uncertain(metric: Metric, value: &MetricValue) -> bool {
     // A percentile between two modes can sit at one end of its interval.
     let (low, _) = value.range();
-    let may_be_far_lower = figure.unit() == Unit::Seconds
-        && value.value() > figure.floor()
+    let may_be_far_lower = metric.unit() == Unit::Seconds
+        && value.value() > metric.floor()
         && low < value.value() / 2.0;
     !value.is_at_least
-        && !figure.is_maximum()
-        && (may_be_far_lower || has_wide_interval(figure, &value.estimate))
+        && !metric.is_maximum()
+        && (may_be_far_lower || has_wide_interval(metric, &value.estimate))
 }
 
 /// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.
-pub fn has_wide_interval(figure: Figure, estimate: &Estimate) -> bool {
+pub fn has_wide_interval(metric: Metric, estimate: &Estimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
     };
     let is_shown = estimate.value > 0.0
-        && Rounded::from_figure(figure, estimate.value, 0)
+        && Rounded::from_metric(metric, estimate.value, 0)
             .bound
             .is_none();
     let half_width = (high - low) / 2.0;
 
-    is_shown && high > figure.floor() && half_width > estimate.value / 2.0
+    is_shown && high > metric.floor() && half_width > estimate.value / 2.0
 }
 
 /// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
-pub fn interval(figure: Figure, value: &FigureValue) -> String {
-    interval_with(figure, value, 0)
+pub fn interval(metric: Metric, value: &MetricValue) -> String {
+    interval_with(metric, value, 0)
 }
 
 /// An [`interval`] with more digits.
-pub(crate) fn interval_with(figure: Figure, value: &FigureValue, extra_digits: u8) -> String {
+pub(crate) fn interval_with(metric: Metric, value: &MetricValue, extra_digits: u8) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
-    if value.is_at_least || figure.is_maximum() || high.is_infinite() {
+    if value.is_at_least || metric.is_maximum() || high.is_infinite() {
         return String::new();
     }
 
-    let [low, high] = [low.max(0.0), high].map(|it| amount_with(figure, it, extra_digits));
+    let [low, high] = [low.max(0.0), high].map(|it| amount_with(metric, it, extra_digits));
     if low == high {
         return String::new();
     }
@@ -134,7 +134,7 @@ pub(crate) fn range(low: &str, high: &str) -> String {
 
 /// The limit of a threshold, such as `< 5 s`.
 pub fn limit(threshold: &Threshold) -> String {
-    let unit = threshold.selection.figure.unit();
+    let unit = threshold.selection.metric.unit();
     let limit = with_unit(Rounded::new(unit, threshold.limit, MAX_EXTRA_DIGITS), unit);
     match threshold.operator {
         Operator::Equal => limit,
@@ -196,31 +196,31 @@ mod tests {
     #[test]
     fn values_have_two_digits_and_three_from_100_on() {
         let examples = [
-            (Figure::StaleRate, 0.0, "0%"),
-            (Figure::StaleRate, 0.000_04, "<0.01%"),
-            (Figure::StaleRate, 0.000_87, "0.087%"),
-            (Figure::StaleRate, 0.2549, "25%"),
-            (Figure::StaleRate, 0.9934, "99.3%"),
-            (Figure::StaleRate, 0.999_72, "99.97%"),
-            (Figure::StaleRate, 0.999_99, ">99.99%"),
-            (Figure::StaleRate, 1.0, "100%"),
-            (Figure::READ_P50, 0.0, "<0.1 ms"),
-            (Figure::READ_P50, 0.004_76, "4.8 ms"),
-            (Figure::READ_P50, 0.0997, "100 ms"),
-            (Figure::READ_P99, 0.1504, "150 ms"),
-            (Figure::READ_P99, 0.9996, "1 s"),
-            (Figure::MAX_STALENESS, 0.0, "0 s"),
-            (Figure::MAX_STALENESS, 76.8, "77 s"),
-            (Figure::MAX_STALENESS, 3_600.0, "60 min"),
-            (Figure::MAX_STALENESS, 86_400.0, "24 h"),
-            (Figure::MAX_STALENESS, 1e6, "12 days"),
-            (Figure::MAX_STALENESS, f64::INFINITY, "no end seen"),
-            (Figure::Cost, 4_268.0, "$4,270"),
-            (Figure::Cost, 1_234_567.0, "$1,230,000"),
-            (Figure::OriginRequests, 0.264, "0.26/s"),
+            (Metric::StaleRate, 0.0, "0%"),
+            (Metric::StaleRate, 0.000_04, "<0.01%"),
+            (Metric::StaleRate, 0.000_87, "0.087%"),
+            (Metric::StaleRate, 0.2549, "25%"),
+            (Metric::StaleRate, 0.9934, "99.3%"),
+            (Metric::StaleRate, 0.999_72, "99.97%"),
+            (Metric::StaleRate, 0.999_99, ">99.99%"),
+            (Metric::StaleRate, 1.0, "100%"),
+            (Metric::READ_P50, 0.0, "<0.1 ms"),
+            (Metric::READ_P50, 0.004_76, "4.8 ms"),
+            (Metric::READ_P50, 0.0997, "100 ms"),
+            (Metric::READ_P99, 0.1504, "150 ms"),
+            (Metric::READ_P99, 0.9996, "1 s"),
+            (Metric::MAX_STALENESS, 0.0, "0 s"),
+            (Metric::MAX_STALENESS, 76.8, "77 s"),
+            (Metric::MAX_STALENESS, 3_600.0, "60 min"),
+            (Metric::MAX_STALENESS, 86_400.0, "24 h"),
+            (Metric::MAX_STALENESS, 1e6, "12 days"),
+            (Metric::MAX_STALENESS, f64::INFINITY, "no end seen"),
+            (Metric::Cost, 4_268.0, "$4,270"),
+            (Metric::Cost, 1_234_567.0, "$1,230,000"),
+            (Metric::OriginRequests, 0.264, "0.26/s"),
         ];
-        for (figure, value, expected) in examples {
-            assert_eq!(amount(figure, value), expected);
+        for (metric, value, expected) in examples {
+            assert_eq!(amount(metric, value), expected);
         }
     }
 

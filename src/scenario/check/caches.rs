@@ -61,9 +61,9 @@ fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-fn sub_caches_error(count: u16, place: SourceRange) -> Diagnostic {
+fn sub_caches_error(count: u16, span: SourceRange) -> Diagnostic {
     let message = format!("`sub_caches` is {count}; it must be from 1 to {MAX_SUB_CACHES}");
-    Diagnostic::unlabeled(message, place)
+    Diagnostic::unlabeled(message, span)
 }
 
 /// Checks `sliding_ttl` and `refresh_every`.
@@ -93,7 +93,7 @@ fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
 /// Reports keys that belong to another tier.
 fn check_keys_of_tier(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let rules = table.get_ref();
-    let mut report = |message: &str, place| errors.push(Diagnostic::unlabeled(message, place));
+    let mut report = |message: &str, span| errors.push(Diagnostic::unlabeled(message, span));
 
     if tier == Tier::Upper {
         if rules.write_through.as_f64() > 0.0 {
@@ -134,10 +134,10 @@ fn check_local_tier(rules: &TierSpec, errors: &mut Vec<Diagnostic>) {
         rules.servers.as_ref().map(Spanned::span),
         rules.queue.as_ref().map(Spanned::span),
     ];
-    if let Some(place) = server_keys.into_iter().flatten().next() {
+    if let Some(span) = server_keys.into_iter().flatten().next() {
         errors.push(Diagnostic::new_with_help(
             "local caches have no servers: they run inside the application",
-            place,
+            span,
             "remove `service`, `servers` and `queue`, or set them in cache.edge",
         ));
     }
@@ -197,17 +197,17 @@ fn expires(cache: &CacheSpec, tier: Tier) -> bool {
 /// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of
 /// the tier.
 fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
-    let place_of = |key: &str| match document.get(&format!("{path}.{key}")) {
-        Some(node) => node.place.clone(),
+    let span_of = |key: &str| match document.get(&format!("{path}.{key}")) {
+        Some(node) => node.span.clone(),
         None => tier.span(),
     };
 
     // The two values often come from different texts, such as a preset and a sweep. The error
     // points at the value that the user has written.
-    let (primary, secondary) = if document.is_in_preset(&place_of("ttl")) {
-        (place_of("refresh_ahead"), place_of("ttl"))
+    let (primary, secondary) = if document.is_in_preset(&span_of("ttl")) {
+        (span_of("refresh_ahead"), span_of("ttl"))
     } else {
-        (place_of("ttl"), place_of("refresh_ahead"))
+        (span_of("ttl"), span_of("refresh_ahead"))
     };
 
     let TierSpec {

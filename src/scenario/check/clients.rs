@@ -129,7 +129,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
         .trace
         .as_ref()
         .is_some_and(|trace| trace.counts.with_expiry > 0);
-    let place = match (&spec.expires, &spec.trace) {
+    let span = match (&spec.expires, &spec.trace) {
         (Some(expires), _) => expires.span(),
         (None, Some(trace)) if rows_expire => trace.span(),
         _ => return,
@@ -143,7 +143,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
             "remove the column `expires` from the trace, or remove `conflicts`"
         };
         let message = "values cannot expire where replicas merge them (`conflicts`)";
-        errors.push(Diagnostic::new_with_help(message, place, help));
+        errors.push(Diagnostic::new_with_help(message, span, help));
     } else if write_share == 0.0 {
         let help = if spec.steps.is_some() {
             "add a step that writes, or remove `expires`"
@@ -151,27 +151,27 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
             "add writes to the mix, or remove `expires`"
         };
         let message = "`expires` has no effect: these clients write no values";
-        errors.push(Diagnostic::new_with_help(message, place, help));
+        errors.push(Diagnostic::new_with_help(message, span, help));
     } else if let Some(expires) = spec.expires.value()
         && expires.as_constant() == Some(Duration::ZERO)
     {
         errors.push(Diagnostic::new_with_help(
             "`expires` must be longer than 0s",
-            place,
+            span,
             "remove it for values that do not expire",
         ));
     }
 }
 
 /// Checks the number of retries of clients, or of a compare-and-set.
-pub(super) fn check_retry_count(rule: &Retries, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+pub(super) fn check_retry_count(rule: &Retries, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     let count = rule.retries;
     if count > Retries::MAX {
         let message = format!(
             "`retries` is {count}; it must be from 0 to {}",
             Retries::MAX
         );
-        errors.push(Diagnostic::unlabeled(message, place));
+        errors.push(Diagnostic::unlabeled(message, span));
     }
 }
 

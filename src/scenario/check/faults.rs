@@ -7,7 +7,7 @@ use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds};
 use edgelag_model::replication::ExchangeKind;
 
-use crate::spec::NO_PLACE;
+use crate::spec::NO_SPAN;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
@@ -19,7 +19,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     let count = case.faults.len();
     if count > MAX_FAULTS {
         let message = format!("{count} faults exceed the limit of {MAX_FAULTS}");
-        errors.push(Diagnostic::unlabeled(message, NO_PLACE));
+        errors.push(Diagnostic::unlabeled(message, NO_SPAN));
         return;
     }
 
@@ -52,7 +52,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
 
 fn check_effect(
     effect: &FaultEffect,
-    place: SourceRange,
+    span: SourceRange,
     case: &Case,
     errors: &mut Vec<Diagnostic>,
 ) {
@@ -60,7 +60,7 @@ fn check_effect(
         FaultEffect::Link { ends, .. } if !carries_messages(case, ends) => {
             errors.push(Diagnostic::new_with_help(
                 "no messages are sent over this link",
-                place,
+                span,
                 "use client locations at one end, and replicas or upper caches at the other; or \
                  two replicas",
             ));
@@ -68,7 +68,7 @@ fn check_effect(
         FaultEffect::Clock { .. } if !uses_clocks(case) => {
             errors.push(Diagnostic::new_with_help(
                 "clock faults have no effect: no namespace orders its writes by clocks",
-                place,
+                span,
                 "set conflicts.clock or conflicts.hybrid-clock in a namespace",
             ));
         }
@@ -76,7 +76,7 @@ fn check_effect(
             let location = &case.locations[at[0]].name;
             errors.push(Diagnostic::new_with_help(
                 format!("`factor` has no effect: `{location}` has no servers with a service time"),
-                place,
+                span,
                 "add servers, such as [site.slow] at = \"FRA\", service.read = \"1ms\"; \
                  or use `added`",
             ));
@@ -88,7 +88,7 @@ fn check_effect(
         } => {
             for namespace in &case.namespaces {
                 if has_replica_at(namespace, at) {
-                    check_lost_disks(namespace, place.clone(), errors);
+                    check_lost_disks(namespace, span.clone(), errors);
                 }
             }
         }
@@ -98,7 +98,7 @@ fn check_effect(
             ..
         } => {
             for &namespace in namespaces {
-                check_lost_disks(&case.namespaces[namespace], place.clone(), errors);
+                check_lost_disks(&case.namespaces[namespace], span.clone(), errors);
             }
         }
         _ => {}
@@ -106,7 +106,7 @@ fn check_effect(
 }
 
 /// Checks that the replicas of a namespace can be rebuilt after they have lost their disks.
-fn check_lost_disks(namespace: &Namespace, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+fn check_lost_disks(namespace: &Namespace, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     if !namespace.conflicts.merges() {
         return;
     }
@@ -118,7 +118,7 @@ fn check_lost_disks(namespace: &Namespace, place: SourceRange, errors: &mut Vec<
     );
     errors.push(Diagnostic::new_with_help(
         message,
-        place,
+        span,
         "set disk = \"kept\"",
     ));
 }

@@ -5,8 +5,8 @@ use indexmap::IndexMap;
 
 use edgelag_base::{LocationIx, NamespaceIx, Probability};
 use edgelag_model::case::{
-    Break, Case, Cities, EACH_LOCATION, Figure, Flow, Measure, Metric, MetricName, OpLabel,
-    Population, Prerequisite, RowSelection, Selection, Stat, Stream,
+    Case, EACH_LOCATION, Flow, FlowFailure, LocationFilter, Measure, Metric, MetricDefinition,
+    MetricName, OpLabel, Population, Prerequisite, RowSelection, Selection, Stat, Stream,
 };
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
@@ -25,11 +25,11 @@ struct MissingResult<'c> {
 
 /// A warning for each threshold without a result in some case.
 pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_by_threshold: IndexMap<(&str, Figure), CasesWithThreshold> = IndexMap::new();
+    let mut cases_by_threshold: IndexMap<(&str, Metric), CasesWithThreshold> = IndexMap::new();
     for case in cases {
         for threshold in &case.thresholds {
             let cases = cases_by_threshold
-                .entry((&threshold.text, threshold.selection.figure))
+                .entry((&threshold.text, threshold.selection.metric))
                 .or_default();
             cases.count += 1;
             if let Some(reason) = why_no_value(case, &threshold.selection) {
@@ -61,17 +61,17 @@ pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
 
 /// The reason why this case has no value for a figure; `None` if it may have one.
 pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
-    if selection.figure.is_of_flows() {
+    if selection.metric.is_of_flows() {
         return why_no_flow_value(case, selection);
     }
 
-    let location = match &selection.cities {
-        Cities::Together => None,
-        Cities::Each | Cities::Side(_) => Some(EACH_LOCATION.to_owned()),
-        Cities::One(code) => Some(code.clone()),
+    let location = match &selection.locations {
+        LocationFilter::Together => None,
+        LocationFilter::Each | LocationFilter::Side(_) => Some(EACH_LOCATION.to_owned()),
+        LocationFilter::One(code) => Some(code.clone()),
     };
 
-    if selection.figure == Figure::Cost
+    if selection.metric == Metric::Cost
         && selection.namespace.is_none()
         && let Some(free) = case
             .namespaces
@@ -82,7 +82,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
     }
 
     let mut first_reason = None;
-    for measure in selection.figure.measures() {
+    for measure in selection.metric.measures() {
         let rows = RowSelection {
             metric: measure.definition(),
             namespace: selection.namespace.clone(),
@@ -108,7 +108,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
         None => String::new(),
     };
 
-    if let Some(city) = selection.single_city() {
+    if let Some(city) = selection.single_location() {
         flows.retain(|flow| {
             let users = &case.populations[flow.steps[0].population];
             users.at.iter().any(|&at| case.locations[at].name == city)
@@ -118,15 +118,15 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
         }
     }
 
-    let measure = selection.figure.main_measure();
-    let can_break = |flow: &&Flow| {
-        let is_counted = |&cause: &Break| {
+    let measure = selection.metric.main_measure();
+    let can_fail = |flow: &&Flow| {
+        let is_counted = |&cause: &FlowFailure| {
             [Measure::FLOW_FAILURES, Measure::flow_failures_by(cause)].contains(&measure)
         };
-        Break::ALL
+        FlowFailure::ALL
             .into_iter()
             .filter(is_counted)
-            .any(|cause| case.can_break(flow, cause))
+            .any(|cause| case.can_fail(flow, cause))
     };
     let compares_keys =
         |flow: &&Flow| (0..flow.steps.len()).any(|index| case.compared_keys(flow, index).is_some());
@@ -141,10 +141,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
             "requires a version that changes",
         ),
         Prerequisite::FlowFailures if measure == Measure::FLOW_FAILURES => (
-            flows.iter().any(can_break),
+            flows.iter().any(can_fail),
             "can fail, or requires a version that changes",
         ),
-        Prerequisite::FlowFailures => (flows.iter().any(can_break), "can break for this cause"),
+        Prerequisite::FlowFailures => (flows.iter().any(can_fail), "can break for this cause"),
         _ => return None,
     };
     if is_present {
@@ -396,7 +396,7 @@ fn selected_streams<'c>(
 }
 
 /// Whether a metric has rows only where clients start its operations.
-fn counts_client_operations(metric: &Metric) -> bool {
+fn counts_client_operations(metric: &MetricDefinition) -> bool {
     !metric.at_locations.is_empty()
         && metric.ops[0] != OpLabel::All
         // A read-back can start at a location that has no clients.
@@ -408,7 +408,7 @@ fn counts_client_operations(metric: &Metric) -> bool {
         && metric.id != MetricName::ByteHitRatio
 }
 
-fn is_session_guarantee(metric: &Metric) -> bool {
+fn is_session_guarantee(metric: &MetricDefinition) -> bool {
     metric.requires == Prerequisite::Sessions
 }
 

@@ -2,7 +2,7 @@
 
 use edgelag_base::{NamespaceIx, Spanned};
 
-use crate::spec::NO_PLACE;
+use crate::spec::NO_SPAN;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, suggestion};
 
@@ -22,7 +22,7 @@ pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagno
 fn missing_table_error(kind: &str) -> Diagnostic {
     Diagnostic::new_with_help(
         format!("the scenario has no {kind}"),
-        NO_PLACE,
+        NO_SPAN,
         format!("add one: [{kind}.some-name]"),
     )
 }
@@ -60,11 +60,7 @@ pub(crate) fn find_namespace(
     found
 }
 
-pub(crate) fn unknown_namespace_error(
-    name: &str,
-    place: SourceRange,
-    known: &[&str],
-) -> Diagnostic {
+pub(crate) fn unknown_namespace_error(name: &str, span: SourceRange, known: &[&str]) -> Diagnostic {
     let help = suggestion(name, known, "namespaces");
-    Diagnostic::new_with_help(format!("unknown namespace `{name}`"), place, help)
+    Diagnostic::new_with_help(format!("unknown namespace `{name}`"), span, help)
 }

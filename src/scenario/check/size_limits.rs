@@ -23,7 +23,7 @@ fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diag
         _ => return,
     };
     if let Some(message) = too_many_entries(entries, path) {
-        errors.push(Diagnostic::unlabeled(message, node.place.clone()));
+        errors.push(Diagnostic::unlabeled(message, node.span.clone()));
         return;
     }
 
@@ -80,7 +80,7 @@ pub(crate) fn check_total_size(
     document: &Document,
     cases: usize,
     max_cases: u64,
-    place: &SourceRange,
+    span: &SourceRange,
 ) -> Result<(), Diagnostic> {
     let values = document.root().size();
     let total_values = (values as u64).saturating_mul(cases as u64);
@@ -93,7 +93,7 @@ pub(crate) fn check_total_size(
         "{cases} cases of a scenario with {values} values exceed the limit of {max_values} values"
     );
     let help = "use fewer cases or a smaller scenario, or raise the limit: [limits] cases = …";
-    Err(Diagnostic::new_with_help(message, place.clone(), help))
+    Err(Diagnostic::new_with_help(message, span.clone(), help))
 }
 
 /// Rejects scenarios with too many pairs of a location and a replica or upper cache. For each

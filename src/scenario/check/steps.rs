@@ -89,30 +89,30 @@ fn check_key_count(keys: &Spanned<u16>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-fn place_of<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
+fn span_of<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
     key.map(Spanned::span)
 }
 
 /// Reports the keys of clients that say in another way what `steps` says.
 fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
-    let mut reject = |key: &str, place: Option<SourceRange>, help: &str| {
-        if let Some(place) = place {
+    let mut reject = |key: &str, span: Option<SourceRange>, help: &str| {
+        if let Some(span) = span {
             let message = format!("`{key}` and `steps` cannot be combined");
-            errors.push(Diagnostic::new_with_help(message, place, help));
+            errors.push(Diagnostic::new_with_help(message, span, help));
         }
     };
 
     let remove = "remove it: each step names its operation and its namespace";
-    reject("namespace", place_of(spec.namespace.as_ref()), remove);
-    reject("mix", place_of(spec.mix.as_ref()), remove);
+    reject("namespace", span_of(spec.namespace.as_ref()), remove);
+    reject("mix", span_of(spec.mix.as_ref()), remove);
     if let Some(rate) = spec.total_rates().next() {
         let help = "say how many flows begin: arrivals.poisson = \"10/s\"";
-        reject(rate.key(), Some(rate.place), help);
+        reject(rate.key(), Some(rate.span), help);
     }
 
     let separate = "move it to another [client.NAME] table";
-    reject("trace", place_of(spec.trace.as_ref()), separate);
-    reject("flash", place_of(spec.flash.keys().next()), separate);
+    reject("trace", span_of(spec.trace.as_ref()), separate);
+    reject("flash", span_of(spec.flash.keys().next()), separate);
 }
 
 fn check_first_step(first: &StepSpec, errors: &mut Vec<Diagnostic>) {
@@ -197,7 +197,7 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
 /// Reports keys about the required version that have no effect.
 fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
     let requires = step.requires.value().copied();
-    for (key, place) in step.keys_of_requirement() {
+    for (key, span) in step.keys_of_requirement() {
         let reason = if kind == OpKind::Read {
             match (key, requires) {
                 ("keep", Some(Requires::AtLeast)) => "with `at-least`, any newer version will do",
@@ -209,7 +209,7 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
         };
         errors.push(Diagnostic::new_with_help(
             format!("`{key}` has no effect: {reason}"),
-            place,
+            span,
             "remove it, or move it to the read that needs the version",
         ));
     }
@@ -358,7 +358,7 @@ fn key_names(case: &Case, step: &FlowStep) -> String {
 }
 
 /// The error if the keys of a namespace cannot be divided evenly among their names.
-fn incomplete_item_error(case: &Case, step: &FlowStep, place: SourceRange) -> Option<Diagnostic> {
+fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Option<Diagnostic> {
     let count = key_count(case, step);
     let per_item = usize::from(step.key.of);
     if count.is_multiple_of(per_item) {
@@ -371,7 +371,7 @@ fn incomplete_item_error(case: &Case, step: &FlowStep, place: SourceRange) -> Op
             "`{name}` has keys.count = {count}, which cannot be split among {per_item} names ({})",
             key_names(case, step)
         ),
-        place,
+        span,
         format!(
             "set keys.count = {} in `{name}`, or correct a name",
             count.next_multiple_of(per_item)
@@ -384,7 +384,7 @@ fn different_items_error(
     case: &Case,
     first: &FlowStep,
     step: &FlowStep,
-    place: SourceRange,
+    span: SourceRange,
 ) -> Option<Diagnostic> {
     let items_of = |step: &FlowStep| key_count(case, step) / usize::from(step.key.of);
     if items_of(first) == items_of(step) {
@@ -408,7 +408,7 @@ fn different_items_error(
             describe(first),
             describe(step)
         ),
-        place,
+        span,
         format!("set keys.count = {needed} in `{}`", name_of(step)),
     ))
 }
@@ -417,7 +417,7 @@ fn merging_error(
     case: &Case,
     flow: &Flow,
     step: &FlowStep,
-    place: SourceRange,
+    span: SourceRange,
 ) -> Option<Diagnostic> {
     let requirement = step.requirement?;
     let earlier = &flow.steps[requirement.step];
@@ -432,7 +432,7 @@ fn merging_error(
             "the read needs one version, but `{}` merges its versions (`conflicts`)",
             merging.name
         ),
-        place,
+        span,
         "use a rule that does not merge, or set requires = \"nothing\"",
     ))
 }

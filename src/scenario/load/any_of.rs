@@ -58,20 +58,20 @@ pub(super) fn losses(
         LocationNames::One(_) => members,
     };
 
-    let place = any_of.span();
+    let span = any_of.span();
     let limit = file.limits.cases;
     if (earlier_cases + names.len()) as u64 > limit {
         let message = format!("with `any_of`, the run has more than {limit} cases");
         let help = "name fewer locations, or raise the limit: [limits] cases = …";
-        return Err(Diagnostic::new_with_help(message, place, help).into());
+        return Err(Diagnostic::new_with_help(message, span, help).into());
     }
 
     let edit = |key: &str, value: &str| -> Result<Edit, Diagnostic> {
         let path = format!("fault.{}.what.{kind}.{key}", quoted(fault));
         Ok(Edit {
-            path: parse_quoted_path(&path, &place)?,
+            path: parse_quoted_path(&path, &span)?,
             value: Node {
-                place: place.clone(),
+                span: span.clone(),
                 value: Value::String(value.to_owned()),
             },
         })

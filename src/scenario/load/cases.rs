@@ -188,7 +188,7 @@ impl ResolvedCases {
             let message = format!("there is no `{}` to search for", search.setting);
             return Err(Diagnostic::unlabeled(
                 message,
-                document.place_of(search.key()),
+                document.span_of(search.key()),
             ));
         };
 
@@ -202,7 +202,7 @@ impl ResolvedCases {
         if follows_other_cases || search.setting != unknown.setting || search.minimize != minimize {
             let message = "the cases have different objectives";
             let help = "set `minimize` or `maximize` once, for all cases";
-            return Err(Diagnostic::new_with_help(message, unknown.place, help));
+            return Err(Diagnostic::new_with_help(message, unknown.span, help));
         }
 
         search.series.push(Series {
@@ -564,7 +564,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 
     let message =
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
-    let error = Diagnostic::unlabeled(message, document.place_of("duration"));
+    let error = Diagnostic::unlabeled(message, document.span_of("duration"));
     let largest = &cases[position_of_largest(cases)];
     Err(explain_size(error, largest, document)
         .with_help(
@@ -584,7 +584,7 @@ fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
         );
         Err(Diagnostic::new_with_help(
             message,
-            document.place_of("duration"),
+            document.span_of("duration"),
             help,
         ))
     };

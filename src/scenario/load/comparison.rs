@@ -40,7 +40,7 @@ pub(super) fn check_same_objective(
     let help = "set `minimize` or `maximize` once, for all cases";
     Err(Diagnostic::new_with_help(
         message,
-        document.place_of(key),
+        document.span_of(key),
         help,
     ))
 }
@@ -70,7 +70,7 @@ pub(super) fn check_comparable(
         names.join(", "),
     );
     Err(
-        Diagnostic::new_with_help(message, document.place_of("namespace"), help)
+        Diagnostic::new_with_help(message, document.span_of("namespace"), help)
             .with_help(COMPARE_ON_HELP),
     )
 }

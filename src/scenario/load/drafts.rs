@@ -49,10 +49,10 @@ impl Draft<'_> {
         if let Some(first) = self.axes.first() {
             let sweep = Node::table(
                 self.axes.iter().map(Axis::to_entry).collect(),
-                first.place.clone(),
+                first.span.clone(),
             );
             document
-                .set_value(SWEEP, &first.place, sweep)
+                .set_value(SWEEP, &first.span, sweep)
                 .expect("any value can be set at the top level");
         }
         document
@@ -138,7 +138,7 @@ impl<'s> Layers<'s> {
 
             cases
                 .edits
-                .push(Edit::from_file(Node::table(table, file.place.clone())));
+                .push(Edit::from_file(Node::table(table, file.span.clone())));
             self.base.edits.push(Edit::from_file(file));
         }
 
@@ -166,7 +166,7 @@ impl<'s> Layers<'s> {
 
         if let Some(variants) = table(VARIANTS) {
             self.variants = read_variants(variants)?;
-            self.check_case_count(self.variants.len() as u64, &preview, &variants.place)?;
+            self.check_case_count(self.variants.len() as u64, &preview, &variants.span)?;
         }
         if let Some(sweep) = table(SWEEP) {
             self.sweep = read_axes(sweep, self.max_cases)
@@ -176,7 +176,7 @@ impl<'s> Layers<'s> {
 
         self.separate_system_axes()?;
         if let Some(axis) = self.system_axes.last() {
-            self.check_case_count(self.draft_count(), &preview, &axis.written.place)?;
+            self.check_case_count(self.draft_count(), &preview, &axis.written.span)?;
         }
         Ok(())
     }
@@ -228,15 +228,15 @@ impl<'s> Layers<'s> {
         &self,
         count: u64,
         document: &Document,
-        place: &SourceRange,
+        span: &SourceRange,
     ) -> Result<(), Diagnostic> {
         let limit = self.max_cases;
         if count > limit {
             let message = format!("the run has {count} cases; the limit is {limit}");
             let help = "use fewer values, or raise the limit: [limits] cases = …";
-            return Err(Diagnostic::new_with_help(message, place.clone(), help));
+            return Err(Diagnostic::new_with_help(message, span.clone(), help));
         }
-        check_total_size(document, count as usize, limit, place)
+        check_total_size(document, count as usize, limit, span)
     }
 
     /// One draft for each variant and system. `name` is the start of their names.
@@ -347,7 +347,7 @@ impl<'s> Layers<'s> {
                 let message = format!("`--regions` and the sweep both set `{}`", dotted(key));
                 return Err(Diagnostic::new_with_help(
                     message,
-                    key[0].place.clone(),
+                    key[0].span.clone(),
                     "use only one of them",
                 )
                 .into());
@@ -355,7 +355,7 @@ impl<'s> Layers<'s> {
         }
         if let Some(axis) = axes.last() {
             let count = count_points(axes).saturating_mul(self.draft_count());
-            self.check_case_count(count, document, &axis.written.place)?;
+            self.check_case_count(count, document, &axis.written.span)?;
         }
         Ok((variation, notes))
     }
@@ -381,10 +381,10 @@ fn add_thresholds(thresholds: &Node, document: &mut Document) -> Result<(), Diag
         }
     }
     let all = Node {
-        place: thresholds.place.clone(),
+        span: thresholds.span.clone(),
         value: Value::Array(all),
     };
-    document.set_value("require", &thresholds.place, all)
+    document.set_value("require", &thresholds.span, all)
 }
 
 /// Names the values of an axis of systems, unless the user has.
@@ -399,11 +399,11 @@ fn name_systems(axis: &mut Axis) -> Result<(), Diagnostic> {
 
     for (index, (name, value)) in axis.value_names.iter().zip(&axis.values).enumerate() {
         check_name(name)
-            .map_err(|problem| Diagnostic::from_problem(problem, value.place.clone()))?;
+            .map_err(|problem| Diagnostic::from_problem(problem, value.span.clone()))?;
         if axis.value_names[..index].contains(name) {
             return Err(Diagnostic::unlabeled(
                 format!("`{name}` is listed twice"),
-                value.place.clone(),
+                value.span.clone(),
             ));
         }
     }

@@ -46,11 +46,11 @@ fn different_workloads_error(
         "`{}` and `{}` have different workloads",
         variant.name, baseline.name
     );
-    let place = match variant.document.get(&differences[0]) {
-        Some(value) => value.place.clone(),
-        None => variant.document.place_of("client"),
+    let span = match variant.document.get(&differences[0]) {
+        Some(value) => value.span.clone(),
+        None => variant.document.span_of("client"),
     };
-    let mut error = Diagnostic::unlabeled(message, place);
+    let mut error = Diagnostic::unlabeled(message, span);
 
     for path in differences.iter().take(MAX_LISTED) {
         let in_variant = describe_value(variant, path);
@@ -220,7 +220,7 @@ fn with_sorted_lists(node: &Node) -> Node {
         scalar => scalar.clone(),
     };
     Node {
-        place: node.place.clone(),
+        span: node.span.clone(),
         value,
     }
 }

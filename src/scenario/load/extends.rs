@@ -23,7 +23,7 @@ pub(super) fn take_layers(
         layers.push(layer);
 
         let fail =
-            |problem| document.failure(Diagnostic::from_problem(problem, extends.place.clone()));
+            |problem| document.failure(Diagnostic::from_problem(problem, extends.span.clone()));
         let name = extends
             .as_str()
             .ok_or_else(|| fail(Problem::new("expected the path of a scenario file")))?;

@@ -122,7 +122,7 @@ pub(super) fn check_distinct<'p>(
                 continue;
             };
             let help = "list all of its values in one place";
-            return Err(Diagnostic::new_with_help(message, axis.place.clone(), help));
+            return Err(Diagnostic::new_with_help(message, axis.span.clone(), help));
         }
     }
     Ok(())
@@ -166,7 +166,7 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
                 dotted(path)
             );
             let help = "change the values of the sweep, or remove it: --set sweep={}";
-            return Err(Diagnostic::new_with_help(message, axis.place.clone(), help));
+            return Err(Diagnostic::new_with_help(message, axis.span.clone(), help));
         }
         if !is_overridden {
             remaining.push(path.clone());
@@ -186,7 +186,7 @@ fn take_chosen_replicas(swept: &BTreeSet<String>, document: &mut Document) -> Ve
         {
             sources.push(AxisSource {
                 key: path,
-                key_place: values.place.clone(),
+                key_span: values.span.clone(),
                 values,
             });
         }

@@ -14,9 +14,9 @@ pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnos
         // A table without a text of its own has the place of its key.
         let created = document
             .entries(section)
-            .filter(|entry| entry.node.place == entry.key_place);
+            .filter(|entry| entry.node.span == entry.key_span);
         for entry in created {
-            let is_about_table = |error: &&mut Diagnostic| error.primary.place == entry.key_place;
+            let is_about_table = |error: &&mut Diagnostic| error.primary.span == entry.key_span;
             let Some(error) = errors.iter_mut().find(is_about_table) else {
                 continue;
             };
@@ -26,7 +26,7 @@ pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnos
             if let Some(similar) = nearest(&entry.key, &others) {
                 *error = Diagnostic::new_with_help(
                     format!("the scenario has no {section} `{}`", entry.key),
-                    entry.key_place.clone(),
+                    entry.key_span.clone(),
                     format!("did you mean `{similar}`?"),
                 );
             }
@@ -49,7 +49,7 @@ pub(super) fn check_switched_off_name(edit: &Edit, root: &Node) -> Result<(), Di
     }
 
     let message = format!("the scenario has no {} `{}`", section.key, name.key);
-    let error = Diagnostic::unlabeled(message, name.place.clone());
+    let error = Diagnostic::unlabeled(message, name.span.clone());
     if known.is_empty() {
         return Err(error);
     }

@@ -67,7 +67,7 @@ impl Edit {
     pub(super) fn apply(&self, root: &mut Node) -> Result<(), Diagnostic> {
         if self.path.is_empty() {
             // Missing top-level keys are reported in the last file.
-            root.place = self.value.place.clone();
+            root.span = self.value.span.clone();
             if root.is_empty_table() {
                 // Most scenarios are a single file, which needs no schema.
                 root.value = self.value.value.clone();
@@ -98,7 +98,7 @@ fn check_path(path: &[Segment], scenario: &Shape) -> Result<(), Diagnostic> {
             let help = format!("list all of its entries: {}={{ … }}", parent.key);
             return Err(Diagnostic::new_with_help(
                 message,
-                segment.place.clone(),
+                segment.span.clone(),
                 help,
             ));
         }
@@ -116,21 +116,21 @@ fn nest(path: &[Segment], value: Node, lower: Option<&Node>) -> Node {
     let existing = lower.and_then(|lower| lower.child(&first.key));
     let mut entry = Entry {
         key: first.key.clone(),
-        key_place: first.place.clone(),
+        key_span: first.span.clone(),
         node: nest(rest, value, existing),
     };
     if !rest.is_empty()
         && let Some(existing) = existing.filter(|node| !node.is_scalar())
     {
-        entry.node.place = existing.place.clone();
+        entry.node.span = existing.span.clone();
         let mut old_entries = lower.and_then(Node::as_table).into_iter().flatten();
         if let Some(old) = old_entries.find(|old| old.key == first.key) {
-            entry.key_place = old.key_place.clone();
+            entry.key_span = old.key_span.clone();
         }
     } else if !rest.is_empty() {
-        entry.node.place = first.place.clone();
+        entry.node.span = first.span.clone();
     }
-    Node::table(Table::from_iter([entry]), first.place.clone())
+    Node::table(Table::from_iter([entry]), first.span.clone())
 }
 
 /// Merges the table of one namespace into that of another.
@@ -155,7 +155,7 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
             continue;
         };
         let old = lower.entry_at_mut(position);
-        old.key_place = entry.key_place;
+        old.key_span = entry.key_span;
         merge(
             &entry.key,
             &mut old.node,
@@ -176,7 +176,7 @@ fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<
         _ => {}
     }
 
-    lower.place = upper.place;
+    lower.span = upper.span;
     match (&mut lower.value, upper.value) {
         (Value::Table(lower), Value::Table(upper))
             if !upper.is_empty() && shape.can_merge(lower, &upper) =>
@@ -217,7 +217,7 @@ fn merge_elements(
     for entry in upper {
         let item = element_index(&entry.key)
             .and_then(|index| items.get_mut(index))
-            .ok_or_else(|| missing_element(list_key, &entry.key, &entry.key_place, length))?;
+            .ok_or_else(|| missing_element(list_key, &entry.key, &entry.key_span, length))?;
         merge(&entry.key, item, entry.node, &shape.child(&entry.key))?;
     }
     Ok(())

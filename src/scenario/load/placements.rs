@@ -57,7 +57,7 @@ impl Placements {
             chosen.push(placements.first());
         }
         let lists = chosen.iter().map(|positions| combinations.list(positions));
-        axis.values = named_by_value(lists, &axis.values.place);
+        axis.values = named_by_value(lists, &axis.values.span);
         Ok(Some(placements))
     }
 

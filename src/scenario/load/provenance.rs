@@ -62,18 +62,18 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
 
     // Another text can have changed single elements of an array.
     let source = node
-        .places()
+        .spans()
         .into_iter()
-        .unique_by(|place| sources.locate(place).map(|located| located.name))
-        .map(|place| describe_source(place, sources))
+        .unique_by(|span| sources.locate(span).map(|located| located.name))
+        .map(|span| describe_source(span, sources))
         .join("; ");
     text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
 }
 
 /// Names the source text in which a place lies. The line number is added if that text has several
 /// lines.
-fn describe_source(place: &SourceRange, sources: &SourceMap) -> String {
-    let Some(Located { name, text, range }) = sources.locate(place) else {
+fn describe_source(span: &SourceRange, sources: &SourceMap) -> String {
+    let Some(Located { name, text, range }) = sources.locate(span) else {
         return String::new();
     };
 

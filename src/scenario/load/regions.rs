@@ -33,7 +33,7 @@ const POLICIES_OF_ORIGINS: [&str; 2] = ["single", "stores"];
 type Successors = BTreeMap<String, Vec<String>>;
 
 /// A place of the option.
-struct Place {
+struct Region {
     /// The name as the user wrote it.
     name: String,
     written_at: SourceRange,
@@ -51,7 +51,7 @@ pub(super) fn move_replicas(
     list: &str,
 ) -> Result<Vec<String>, Diagnostics> {
     let list = document.parse_list(origin, "", list)?;
-    let places = read_places(&list.items, document)?;
+    let regions = read_spans(&list.items, document)?;
 
     let namespaces = quoted_keys(document, "namespace");
     let mut notes = Vec::new();
@@ -64,8 +64,8 @@ pub(super) fn move_replicas(
 
     let mut mover = Mover {
         document,
-        places: &places,
-        option: list.place,
+        regions: &regions,
+        option: list.span,
         remarks: IndexMap::new(),
     };
     let mut all_successors = Successors::new();
@@ -90,15 +90,15 @@ fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
     // Every service has this key, and users seldom change it, so its source names the preset.
     document
         .get(&format!("namespace.{namespace}.limits.adjustable"))
-        .and_then(|adjustable| document.sources().locate(&adjustable.place))
+        .and_then(|adjustable| document.sources().locate(&adjustable.span))
         .and_then(|source| source.name.strip_prefix(PRESET_PREFIX))
         .is_some_and(|preset| PLACED_BY_VENDOR.contains(&preset))
 }
 
-fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagnostic> {
-    let mut places: Vec<Place> = Vec::new();
+fn read_spans(items: &[Node], document: &Document) -> Result<Vec<Region>, Diagnostic> {
+    let mut regions: Vec<Region> = Vec::new();
     for item in items {
-        let written_at = item.place.clone();
+        let written_at = item.span.clone();
         let Some(name) = item.as_str().filter(|name| !is_group(name, document)) else {
             let help = "name cities or cloud regions, such as FRA,aws:us-east-1";
             return Err(Diagnostic::new_with_help(
@@ -108,15 +108,15 @@ fn read_places(items: &[Node], document: &Document) -> Result<Vec<Place>, Diagno
             ));
         };
         let is_same =
-            |place: &Place| canonical_name(&place.name, document) == canonical_name(name, document);
-        if places.iter().any(is_same) {
+            |span: &Region| canonical_name(&span.name, document) == canonical_name(name, document);
+        if regions.iter().any(is_same) {
             let message = format!("`{name}` is listed twice");
             return Err(Diagnostic::unlabeled(message, written_at));
         }
         let name = name.to_owned();
-        places.push(Place { name, written_at });
+        regions.push(Region { name, written_at });
     }
-    Ok(places)
+    Ok(regions)
 }
 
 /// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one place. Other
@@ -148,7 +148,7 @@ fn is_group(name: &str, document: &Document) -> bool {
 /// Edits one document.
 struct Mover<'a> {
     document: &'a mut Document,
-    places: &'a [Place],
+    regions: &'a [Region],
     /// Where the option is written. All new values come from there.
     option: SourceRange,
     /// Notes without their subject, each with the namespaces that it is about.
@@ -171,16 +171,16 @@ impl Mover<'_> {
             return Ok(Successors::new());
         }
 
-        let mut places = self.places;
+        let mut regions = self.regions;
         let is_origin = POLICIES_OF_ORIGINS.iter().any(|policy| {
             self.document
                 .get(&format!("{policy_path}.{policy}"))
                 .is_some()
         });
         let is_central = old.len() == 1 && (old[0] > 1 || is_origin || !groups.is_empty());
-        if is_central && places.len() > 1 {
-            places = &places[..1];
-            let only = &places[0].name;
+        if is_central && regions.len() > 1 {
+            regions = &regions[..1];
+            let only = &regions[0].name;
             self.remark(
                 namespace,
                 &format!("is stored in one region, so it moves to {only} only"),
@@ -194,14 +194,14 @@ impl Mover<'_> {
         let data_count = self.sort_by_role(&mut old, &policy_path);
         let mut successors: Successors = old.keys().map(|it| (it.clone(), Vec::new())).collect();
         let mut new = Layout::new();
-        for (index, place) in places.iter().enumerate() {
+        for (index, span) in regions.iter().enumerate() {
             let (name, &count) = old
                 .get_index(index)
                 .or_else(|| old.get_index(data_count.saturating_sub(1)))
                 .expect("there is an old location");
             let moved_to = successors.entry(name.clone()).or_default();
-            moved_to.push(place.name.clone());
-            new.insert(place.name.clone(), count);
+            moved_to.push(span.name.clone());
+            new.insert(span.name.clone(), count);
         }
 
         self.move_roles(&policy_path, &successors)?;
@@ -274,7 +274,7 @@ impl Mover<'_> {
                 for name in renamed(&[canonical_name(&entry.key, self.document)], successors) {
                     let path = format!("{path}.{}", quoted(&name));
                     self.document
-                        .set_value(&path, &entry.key_place, entry.node.clone())?;
+                        .set_value(&path, &entry.key_span, entry.node.clone())?;
                 }
             }
         }
@@ -389,7 +389,7 @@ impl Mover<'_> {
 
         let entries = layout.iter().map(|(name, &count)| Entry {
             key: name.clone(),
-            key_place: self.position_of(name),
+            key_span: self.position_of(name),
             node: self.node(Value::Integer(count.into())),
         });
         Value::Table(entries.collect())
@@ -397,7 +397,7 @@ impl Mover<'_> {
 
     fn list(&self, names: &[String]) -> Value {
         let items = names.iter().map(|name| Node {
-            place: self.position_of(name),
+            span: self.position_of(name),
             value: Value::String(name.clone()),
         });
         Value::Array(items.collect())
@@ -405,15 +405,13 @@ impl Mover<'_> {
 
     /// Where errors about a name point: at the name itself if it is in the option.
     fn position_of(&self, name: &str) -> SourceRange {
-        let place = self.places.iter().find(|place| place.name == name);
-        place
-            .map_or(&self.option, |place| &place.written_at)
-            .clone()
+        let span = self.regions.iter().find(|span| span.name == name);
+        span.map_or(&self.option, |span| &span.written_at).clone()
     }
 
     fn node(&self, value: Value) -> Node {
         Node {
-            place: self.option.clone(),
+            span: self.option.clone(),
             value,
         }
     }
@@ -459,7 +457,7 @@ fn renamed(names: &[String], successors: &Successors) -> Vec<String> {
         } else if let Some((location, number)) = split_node_name(name)
             && let Some(new) = successors.get(location)
         {
-            new_names.extend(new.iter().map(|place| format!("{place}.{number}")));
+            new_names.extend(new.iter().map(|span| format!("{span}.{number}")));
         } else {
             new_names.push(name.clone());
         }

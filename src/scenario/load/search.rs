@@ -129,7 +129,7 @@ pub(super) struct Unknown {
     /// `minimize` or `maximize`.
     pub(super) key: &'static str,
     pub(super) setting: String,
-    pub(super) place: SourceRange,
+    pub(super) span: SourceRange,
     paths: Vec<KeyPath>,
     pub(super) scale: Scale,
     pub(super) start: SearchNumber,
@@ -149,11 +149,11 @@ impl Unknown {
             return Ok(None);
         };
         let setting = node.as_str().unwrap_or_default().trim().to_owned();
-        let place = node.place.clone();
+        let span = node.span.clone();
 
         let paths = full_paths(&written, document.root())?;
         let error =
-            |message: String, help: &str| Diagnostic::new_with_help(message, place.clone(), help);
+            |message: String, help: &str| Diagnostic::new_with_help(message, span.clone(), help);
         if RUN_KEYS.contains(&paths[0][0].key.as_str()) {
             let message = format!("`{setting}` belongs to the run, not to the simulated system");
             return Err(error(message, "name a setting such as `ttl`, or a metric"));
@@ -191,7 +191,7 @@ impl Unknown {
         Ok(Some(Unknown {
             key,
             setting,
-            place,
+            span,
             paths,
             scale,
             start,
@@ -251,7 +251,7 @@ fn objective(document: &Document) -> Option<(&'static str, &Node)> {
 /// The path that an objective names, as it is written; `None` if it names no setting.
 fn setting_path(objective: &Node, document: &Document) -> Option<KeyPath> {
     let text = objective.as_str()?.trim();
-    let path = parse_quoted_path(text, &objective.place).ok()?;
+    let path = parse_quoted_path(text, &objective.span).ok()?;
     (!is_metric(text) && has_key(&path, document.root())).then_some(path)
 }
 

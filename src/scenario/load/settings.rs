@@ -60,13 +60,13 @@ impl Setting {
     }
 
     /// The objective of the option `--minimize`. It replaces that of the scenario.
-    pub fn minimize(figure: &str) -> Setting {
-        Setting::for_option("minimize", &toml::Value::from(figure))
+    pub fn minimize(metric: &str) -> Setting {
+        Setting::for_option("minimize", &toml::Value::from(metric))
     }
 
     /// The objective of the option `--maximize`. It replaces that of the scenario.
-    pub fn maximize(figure: &str) -> Setting {
-        Setting::for_option("maximize", &toml::Value::from(figure))
+    pub fn maximize(metric: &str) -> Setting {
+        Setting::for_option("maximize", &toml::Value::from(metric))
     }
 
     /// The metrics of the option `--show`. They replace those of the scenario.
@@ -122,10 +122,10 @@ impl Setting {
     }
 
     /// The option `--regions`: moves the replicas of all namespaces to these places.
-    pub fn regions(places: &[String]) -> Setting {
+    pub fn regions(regions: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Regions,
-            ..Setting::new("--regions", places.join(","))
+            ..Setting::new("--regions", regions.join(","))
         }
     }
 }
@@ -200,14 +200,14 @@ impl Setting {
         let values = match &list.items[..] {
             [only] if super::sweep::stands_for_values(only) => only.clone(),
             _ => Node {
-                place: list.place,
+                span: list.span,
                 value: Value::Array(list.items),
             },
         };
-        let start = list.prefix_place.start;
+        let start = list.prefix_span.start;
         Ok(AxisSource {
             key: key.trim().to_owned(),
-            key_place: start..start + key.len(),
+            key_span: start..start + key.len(),
             values,
         })
     }

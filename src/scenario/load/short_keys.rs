@@ -35,16 +35,16 @@ pub(super) fn full_paths(written: &[Segment], root: &Node) -> Result<Vec<KeyPath
     collect_keys(root, &scenario, &[], &mut keys);
     let found = best_matches(written, &keys);
 
-    let place = first.place.start..written[written.len() - 1].place.end;
+    let span = first.span.start..written[written.len() - 1].span.end;
     if found.is_empty() {
-        return Err(unknown_key_error(written, &keys, place));
+        return Err(unknown_key_error(written, &keys, span));
     }
 
     let paths: Vec<KeyPath> = found.iter().map(|key| key.completed_by(written)).collect();
     if paths.len() > 1 && !are_one_setting(&paths, root) {
         let message = format!("{} keys end with `{}`", paths.len(), dotted(written));
         let help = format!("write one of them: {}", list(&paths));
-        return Err(Diagnostic::new_with_help(message, place, help));
+        return Err(Diagnostic::new_with_help(message, span, help));
     }
     Ok(paths)
 }
@@ -99,7 +99,7 @@ impl Key {
     fn completed_by(&self, written: &[Segment]) -> KeyPath {
         let parents = self.path[..self.path.len() - 1].iter().map(|key| Segment {
             key: key.clone(),
-            place: written[0].place.clone(),
+            span: written[0].span.clone(),
         });
         parents.chain(written.iter().cloned()).collect()
     }
@@ -193,9 +193,9 @@ fn are_one_setting(paths: &[KeyPath], root: &Node) -> bool {
     settings.iter().all_equal()
 }
 
-fn unknown_key_error(written: &[Segment], keys: &[Key], place: SourceRange) -> Diagnostic {
+fn unknown_key_error(written: &[Segment], keys: &[Key], span: SourceRange) -> Diagnostic {
     let message = format!("the scenario has no key `{}`", dotted(written));
-    let error = Diagnostic::unlabeled(message, place);
+    let error = Diagnostic::unlabeled(message, span);
 
     let new_paths = paths_in_new_tables(written, keys);
     if !new_paths.is_empty() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
 
 /// The most places that an error marks besides its own.
-const MAX_OTHER_PLACES: usize = 3;
+const MAX_OTHER_SPANS: usize = 3;
 
 /// Explains numbers that name no step, and reports a mistake that several steps share only once.
 pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
@@ -17,7 +17,7 @@ pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> D
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
     for list in &lists {
         if let Some(error) = missing_step_error(list) {
-            errors.retain(|other| other.primary.place != list.place);
+            errors.retain(|other| other.primary.span != list.span);
             errors.push(error);
         }
     }
@@ -35,21 +35,21 @@ fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
 
     Some(Diagnostic::new_with_help(
         format!("these clients have no step {number}"),
-        entry.key_place.clone(),
+        entry.key_span.clone(),
         "steps count from 1; to add one, set the whole list: steps = [{ … }, { … }]",
     ))
 }
 
 /// Joins the errors in these lists of steps that have the same words.
 fn merge_repeated(errors: Vec<Diagnostic>, lists: &[&Node]) -> Vec<Diagnostic> {
-    let places = lists.iter().flat_map(|list| list.places());
-    let starts_in_steps: BTreeSet<usize> = places.map(|place| place.start).collect();
+    let spans = lists.iter().flat_map(|list| list.spans());
+    let starts_in_steps: BTreeSet<usize> = spans.map(|span| span.start).collect();
 
     let mut merged: Vec<Diagnostic> = Vec::new();
     let mut first_with_words = BTreeMap::new();
     for error in errors {
         // Without help, a message such as "expected a string" can stand for different mistakes.
-        if error.help.is_empty() || !starts_in_steps.contains(&error.primary.place.start) {
+        if error.help.is_empty() || !starts_in_steps.contains(&error.primary.span.start) {
             merged.push(error);
             continue;
         }
@@ -58,10 +58,8 @@ fn merge_repeated(errors: Vec<Diagnostic>, lists: &[&Node]) -> Vec<Diagnostic> {
         let position = *first_with_words.entry(words).or_insert(merged.len());
         match merged.get_mut(position) {
             None => merged.push(error),
-            Some(first) if first.secondary.len() < MAX_OTHER_PLACES => {
-                *first = first
-                    .clone()
-                    .with_secondary(error.primary.place, "and here");
+            Some(first) if first.secondary.len() < MAX_OTHER_SPANS => {
+                *first = first.clone().with_secondary(error.primary.span, "and here");
             }
             Some(_) => {}
         }

@@ -63,7 +63,7 @@ pub(super) fn count_points(axes: &[Axis]) -> u64 {
 #[derive(Clone)]
 pub(super) struct AxisSource {
     pub(super) key: String,
-    pub(super) key_place: SourceRange,
+    pub(super) key_span: SourceRange,
     pub(super) values: Node,
 }
 
@@ -74,7 +74,7 @@ pub(super) struct Axis {
     /// the short key that the user wrote.
     pub(super) path: String,
     /// Where `path` is written.
-    pub(super) place: SourceRange,
+    pub(super) span: SourceRange,
     /// The keys that get each value; usually one.
     pub(super) keys: Vec<KeyPath>,
     pub(super) values: Vec<Node>,
@@ -120,7 +120,7 @@ impl Axis {
     }
 
     fn is_path_of(&self, key: &KeyPath) -> bool {
-        parse_quoted_path(&self.path, &self.place).is_ok_and(|path| dotted(&path) == dotted(key))
+        parse_quoted_path(&self.path, &self.span).is_ok_and(|path| dotted(&path) == dotted(key))
     }
 
     pub(super) fn has_combinations(&self) -> bool {
@@ -130,7 +130,7 @@ impl Axis {
     /// The axis as an entry of the table `sweep`.
     pub(super) fn to_entry(&self) -> Entry {
         let node = |value| Node {
-            place: self.place.clone(),
+            span: self.span.clone(),
             value,
         };
 
@@ -196,9 +196,9 @@ pub(super) fn short_name<'a>(axis: &'a Axis, all: &[Axis]) -> &'a str {
 }
 
 /// The values of an axis as a table in which each is its own name.
-pub(super) fn named_by_value(values: impl Iterator<Item = Node>, place: &SourceRange) -> Node {
+pub(super) fn named_by_value(values: impl Iterator<Item = Node>, span: &SourceRange) -> Node {
     let entries = values.map(|value| Entry::new(format_value(&value), value));
-    Node::table(entries.collect(), place.clone())
+    Node::table(entries.collect(), span.clone())
 }
 
 /// Whether one value stands for several: a range or combinations.
@@ -216,7 +216,7 @@ pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<Axis>, Diagn
     let Some(entries) = table.as_table() else {
         let message = "`sweep` must be a table of lists";
         let help = "write [sweep] seed = [1, 2, 3]";
-        return Err(Diagnostic::new_with_help(message, table.place.clone(), help).into());
+        return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
     };
 
     let mut reader = AxisReader::new(max_steps);
@@ -233,8 +233,8 @@ pub(super) fn read_sources(
 ) -> Result<Vec<Axis>, Diagnostics> {
     let mut reader = AxisReader::new(max_steps);
     for source in sources {
-        let keys = reader.read_key(&source.key, &source.key_place);
-        reader.read_axis(source.key.clone(), &source.key_place, keys, &source.values);
+        let keys = reader.read_key(&source.key, &source.key_span);
+        reader.read_axis(source.key.clone(), &source.key_span, keys, &source.values);
     }
     reader.finish()
 }
@@ -296,19 +296,19 @@ impl AxisReader {
 
     /// Reads the axes of an entry. Its `path` may be written as one quoted key or as nested tables.
     fn read_entry(&mut self, path: String, entry: &Entry) {
-        let place = &entry.key_place;
+        let span = &entry.key_span;
         match EntryShape::new(&entry.node) {
             EntryShape::Values => {
-                let keys = self.read_key(&path, place);
-                self.read_axis(path, place, keys, &entry.node);
+                let keys = self.read_key(&path, span);
+                self.read_axis(path, span, keys, &entry.node);
             }
             EntryShape::AxisTable { table, values } => {
                 self.check_axis_table(&path, table);
                 let keys = match table.get("keys") {
-                    Some(list) => self.read_joint_keys(&path, place, list),
-                    None => self.read_key(&path, place),
+                    Some(list) => self.read_joint_keys(&path, span, list),
+                    None => self.read_key(&path, span),
                 };
-                self.read_axis(path, place, keys, values);
+                self.read_axis(path, span, keys, values);
             }
             EntryShape::Nested(table) => {
                 for inner in table {
@@ -319,8 +319,8 @@ impl AxisReader {
     }
 
     /// The parsed path, or nothing after an error.
-    fn read_key(&mut self, path: &str, place: &SourceRange) -> Vec<KeyPath> {
-        match parse_quoted_path(path, place) {
+    fn read_key(&mut self, path: &str, span: &SourceRange) -> Vec<KeyPath> {
+        match parse_quoted_path(path, span) {
             Ok(key) => vec![key],
             Err(error) => {
                 self.errors.push(error);
@@ -334,15 +334,15 @@ impl AxisReader {
     fn read_axis(
         &mut self,
         path: String,
-        key_place: &SourceRange,
+        key_span: &SourceRange,
         keys: Vec<KeyPath>,
         written: &Node,
     ) {
-        let place = &written.place;
+        let span = &written.span;
         let mut given_names = None;
         let values = match &written.value {
-            Value::Array(list) => list_values(&path, list, place).map_err(Diagnostics::from),
-            Value::Table(table) if table.is_empty() => Err(no_values(&path, place).into()),
+            Value::Array(list) => list_values(&path, list, span).map_err(Diagnostics::from),
+            Value::Table(table) if table.is_empty() => Err(no_values(&path, span).into()),
             Value::Table(table) if is_combinations(table) => {
                 let budget = CaseBudget {
                     cases_so_far: count_points(&self.axes),
@@ -353,7 +353,7 @@ impl AxisReader {
                     .inspect(|lists| given_names = Some(lists.iter().map(format_value).collect()))
             }
             Value::Table(table) if range::is_range(table) => {
-                range::expand_range(&path, table, place, self.max_steps)
+                range::expand_range(&path, table, span, self.max_steps)
             }
             Value::Table(named) => {
                 given_names = Some(named.iter().map(|value| value.key.clone()).collect());
@@ -361,16 +361,16 @@ impl AxisReader {
             }
             _ => match range::integer_bounds(written) {
                 Some(bounds) => {
-                    range::expand_integers(bounds, place, self.max_steps).map_err(Diagnostics::from)
+                    range::expand_integers(bounds, span, self.max_steps).map_err(Diagnostics::from)
                 }
-                None => Err(not_a_list(&path, place).into()),
+                None => Err(not_a_list(&path, span).into()),
             },
         };
 
         match values {
             Ok(values) => self.axes.push(Axis {
                 path,
-                place: key_place.clone(),
+                span: key_span.clone(),
                 keys,
                 value_names: given_names.unwrap_or_else(|| default_names(&values)),
                 values,
@@ -386,49 +386,49 @@ impl AxisReader {
             if entry.key != "keys" && entry.key != "values" {
                 let message = format!("unknown key `{}` in the axis `{name}`", entry.key);
                 let help = "an axis has only `keys` and `values`";
-                let error = Diagnostic::new_with_help(message, entry.key_place.clone(), help);
+                let error = Diagnostic::new_with_help(message, entry.key_span.clone(), help);
                 self.errors.push(error);
             }
         }
     }
 
-    /// Reads the list of keys that the axis `name`, which is written at `place`, changes together.
-    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &Node) -> Vec<KeyPath> {
+    /// Reads the list of keys that the axis `name`, which is written at `span`, changes together.
+    fn read_joint_keys(&mut self, name: &str, span: &SourceRange, list: &Node) -> Vec<KeyPath> {
         const EXAMPLE: &str =
             "write ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
 
         let list = list.as_array().unwrap_or_default();
         if list.is_empty() || list.iter().any(|item| item.as_str().is_none()) {
             let message = format!("`{name}.keys` must be a list of dotted keys");
-            let error = Diagnostic::new_with_help(message, place.clone(), EXAMPLE);
+            let error = Diagnostic::new_with_help(message, span.clone(), EXAMPLE);
             self.errors.push(error);
         }
 
         let mut keys = Vec::new();
         for item in list {
             if let Some(path) = item.as_str() {
-                keys.extend(self.read_key(path, &item.place));
+                keys.extend(self.read_key(path, &item.span));
             }
         }
         keys
     }
 }
 
-fn not_a_list(path: &str, place: &SourceRange) -> Diagnostic {
+fn not_a_list(path: &str, span: &SourceRange) -> Diagnostic {
     let message = format!("`{path}` must be a list of values");
     let help = "use a list, such as [1, 2, 3], or a range, such as \"1..5\" or { from = 1, to = 9, steps = 5 }";
-    Diagnostic::new_with_help(message, place.clone(), help)
+    Diagnostic::new_with_help(message, span.clone(), help)
 }
 
-fn no_values(path: &str, place: &SourceRange) -> Diagnostic {
-    Diagnostic::unlabeled(format!("`{path}` has no values"), place.clone())
+fn no_values(path: &str, span: &SourceRange) -> Diagnostic {
+    Diagnostic::unlabeled(format!("`{path}` has no values"), span.clone())
 }
 
-/// The values of the list at `place`. None may be repeated, because cases are identified by their
+/// The values of the list at `span`. None may be repeated, because cases are identified by their
 /// values.
-fn list_values(path: &str, list: &[Node], place: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
+fn list_values(path: &str, list: &[Node], span: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
     if list.is_empty() {
-        return Err(no_values(path, place));
+        return Err(no_values(path, span));
     }
 
     let mut seen = BTreeMap::new();
@@ -437,8 +437,8 @@ fn list_values(path: &str, list: &[Node], place: &SourceRange) -> Result<Vec<Nod
         if let Some(first) = seen.insert(text.clone(), value) {
             let message = format!("`{path}` has the value {text} twice");
             return Err(
-                Diagnostic::new(message, value.place.clone(), "repeated here")
-                    .with_secondary(first.place.clone(), "first used here"),
+                Diagnostic::new(message, value.span.clone(), "repeated here")
+                    .with_secondary(first.span.clone(), "first used here"),
             );
         }
     }

@@ -121,7 +121,7 @@ fn evidence(document: &Document, node: &Node) -> Option<Evidence> {
         return Some(weakest);
     }
 
-    let source = document.sources().locate(&node.place)?;
+    let source = document.sources().locate(&node.span)?;
     let is_preset = source.name.starts_with(PRESET_PREFIX);
     is_preset.then(|| Evidence::at(source.text, source.range))
 }

@@ -55,7 +55,7 @@ impl Systems {
             .filter(|entry| !entry.node.is_off())
         {
             let mut name = "";
-            let mut store = Node::table(Table::default(), entry.node.place.clone());
+            let mut store = Node::table(Table::default(), entry.node.span.clone());
             if let Some(reference) = system_reference(&entry.node) {
                 name = reference.as_str().unwrap_or_default();
                 if !stores.contains_key(name) {
@@ -68,7 +68,7 @@ impl Systems {
             systems.namespaces.push(NamespaceSystem {
                 namespace: Segment {
                     key: entry.key.clone(),
-                    place: entry.key_place.clone(),
+                    span: entry.key_span.clone(),
                 },
                 name: name.to_owned(),
                 store,
@@ -117,7 +117,7 @@ impl Systems {
 
             // A bare `"quorum"` selects the defaults of that policy, not the system's settings.
             if let Some((name, _)) = selected_choice(own)
-                && let Some((other, place)) = selected_choice(merged)
+                && let Some((other, span)) = selected_choice(merged)
                 && (other != name || (has_settings(own) && !has_settings(merged)))
             {
                 let message = format!(
@@ -126,7 +126,7 @@ impl Systems {
                 );
                 let help = "a namespace has either a `system` or a `replication` policy of its own; \
                             use variants to compare the two";
-                return Err(Diagnostic::new_with_help(message, place.clone(), help));
+                return Err(Diagnostic::new_with_help(message, span.clone(), help));
             }
         }
         Ok(())
@@ -151,11 +151,7 @@ impl Systems {
                     );
                     let help = "remove it, or give each system its own settings in a variant: \
                                 [variant.NAME] system = …";
-                    return Err(Diagnostic::new_with_help(
-                        message,
-                        added.place.clone(),
-                        help,
-                    ));
+                    return Err(Diagnostic::new_with_help(message, added.span.clone(), help));
                 }
             }
         }
@@ -197,8 +193,8 @@ fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
         Some(table) => table
             .iter()
             .next()
-            .map(|Entry { key, key_place, .. }| (key.as_str(), key_place)),
-        None => choice.as_str().map(|name| (name, &choice.place)),
+            .map(|Entry { key, key_span, .. }| (key.as_str(), key_span)),
+        None => choice.as_str().map(|name| (name, &choice.span)),
     }
 }
 
@@ -211,7 +207,7 @@ fn has_settings(choice: &Node) -> bool {
 fn namespace_edit(namespace: &Segment, table: Node) -> Edit {
     let section = Segment {
         key: "namespace".to_owned(),
-        place: namespace.place.clone(),
+        span: namespace.span.clone(),
     };
     Edit {
         path: vec![section, namespace.clone()],
@@ -228,7 +224,7 @@ fn read_store(
     chain: &mut Chain,
 ) -> Result<Node, LoadError> {
     let fail =
-        |problem| document.failure(Diagnostic::from_problem(problem, reference.place.clone()));
+        |problem| document.failure(Diagnostic::from_problem(problem, reference.span.clone()));
     let name = reference.as_str().ok_or_else(|| {
         fail(Problem::new(
             "expected the name of a preset, such as \"etcd\"",
@@ -260,13 +256,13 @@ fn read_store(
 fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
     let scenario = Shape::scenario();
     let namespace = Shape::namespace();
-    for Entry { key, key_place, .. } in store.as_table().into_iter().flatten() {
+    for Entry { key, key_span, .. } in store.as_table().into_iter().flatten() {
         let is_of_scenario = scenario.has_field(key) && !namespace.has_field(key);
         if is_of_scenario || WORKLOAD_KEYS.contains(&key.as_str()) {
             let message = format!("`{name}` is not a system: it sets `{key}`");
             let help = "a system has only the store's keys of a namespace; for an example, run \
                         `edgelag list presets etcd`";
-            return Err(Diagnostic::new_with_help(message, key_place.clone(), help));
+            return Err(Diagnostic::new_with_help(message, key_span.clone(), help));
         }
     }
     Ok(())

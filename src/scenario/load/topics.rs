@@ -24,7 +24,7 @@ pub enum Topic {
     /// The share of writes that update the cache of their location.
     WriteThrough,
     /// Where caches are.
-    CachePlaces,
+    CacheLocations,
     /// Any other key of caches.
     CacheRules,
     /// The time until a replica has received a write.
@@ -48,7 +48,7 @@ pub enum Topic {
     /// How far clocks differ.
     ClockSkew,
     /// Where replicas are.
-    ReplicaPlaces,
+    ReplicaLocations,
     /// The places that a preset defines, such as zones.
     Zones,
     /// Any other key of replication, conflicts and updates.
@@ -90,7 +90,7 @@ impl Topic {
             Topic::PurgeDelay => "purge delay",
             Topic::PurgeLoss => "share of lost purges",
             Topic::WriteThrough => "share of write-through",
-            Topic::CachePlaces => "cache locations",
+            Topic::CacheLocations => "cache locations",
             Topic::CacheRules => "cache rules",
             Topic::Lag | Topic::ReplayLag => "replication lag",
             Topic::SyncInterval => "replication interval",
@@ -101,7 +101,7 @@ impl Topic {
             Topic::FenceTime => "time until fencing",
             Topic::CommitWait => "commit wait",
             Topic::ClockSkew => "clock skew",
-            Topic::ReplicaPlaces | Topic::Zones => "replica locations",
+            Topic::ReplicaLocations | Topic::Zones => "replica locations",
             Topic::ReplicationRules => "replication rules",
             Topic::AccessTime => "access time",
             Topic::CacheTime | Topic::ReadTime | Topic::WriteTime => "service times",
@@ -119,7 +119,7 @@ impl Topic {
         let topic = match keys {
             ["namespace", _, "cache", rest @ ..] => return Topic::for_cache_key(rest),
             ["namespace", _, "replication", rest @ ..] => return Topic::for_replication_key(rest),
-            ["namespace", _, "replicas"] => Topic::ReplicaPlaces,
+            ["namespace", _, "replicas"] => Topic::ReplicaLocations,
             ["namespace", _, "source", "lag" | "batch"] => Topic::ChangeDelay,
             ["namespace", _, "conflicts", _, "skew"] => Topic::ClockSkew,
             ["namespace", _, "timeout"] => Topic::Timeout,
@@ -179,7 +179,7 @@ impl Topic {
             [_, "purge", "delay" | "batch"] => Topic::PurgeDelay,
             [_, "purge", "loss"] => Topic::PurgeLoss,
             [_, "write_through"] => Topic::WriteThrough,
-            [_, "at"] => Topic::CachePlaces,
+            [_, "at"] => Topic::CacheLocations,
             [_, "service", "hit" | "fill"] => Topic::CacheTime,
             _ => return None,
         };

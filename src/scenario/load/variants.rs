@@ -26,7 +26,7 @@ pub(super) struct VariantPatch {
 pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostics> {
     let Some(table) = node.as_table() else {
         let message = "`variant` must be a table of tables";
-        return Err(Diagnostic::new_with_help(message, node.place.clone(), EXAMPLE).into());
+        return Err(Diagnostic::new_with_help(message, node.span.clone(), EXAMPLE).into());
     };
     let table: Table = table
         .iter()
@@ -36,7 +36,7 @@ pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostic
 
     let mut errors = Vec::new();
     if table.len() < 2 {
-        errors.push(too_few_variants_error(&table, &node.place));
+        errors.push(too_few_variants_error(&table, &node.span));
     }
 
     let mut variants = Vec::new();
@@ -56,15 +56,15 @@ pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostic
     Ok(variants)
 }
 
-fn too_few_variants_error(variants: &Table, place: &SourceRange) -> Diagnostic {
+fn too_few_variants_error(variants: &Table, span: &SourceRange) -> Diagnostic {
     let Some(only) = variants.iter().next() else {
-        return Diagnostic::new_with_help("the table `variant` is empty", place.clone(), EXAMPLE);
+        return Diagnostic::new_with_help("the table `variant` is empty", span.clone(), EXAMPLE);
     };
 
     let name = &only.key;
     let message = format!("`{name}` is the only variant; a comparison needs at least two");
     let help = "add an empty variant for the unchanged scenario: [variant.baseline]";
-    Diagnostic::new_with_help(message, only.key_place.clone(), help)
+    Diagnostic::new_with_help(message, only.key_span.clone(), help)
 }
 
 fn check_variant_name<'a>(
@@ -73,31 +73,31 @@ fn check_variant_name<'a>(
     errors: &mut Vec<Diagnostic>,
 ) {
     if let Err(problem) = check_name(&variant.key) {
-        errors.push(Diagnostic::from_problem(problem, variant.key_place.clone()));
+        errors.push(Diagnostic::from_problem(problem, variant.key_span.clone()));
     }
     if let Some(similar) = earlier_names.add(&variant.key) {
         let message = format!(
             "the name of this variant differs from `{similar}` only in upper and lower case"
         );
-        errors.push(Diagnostic::unlabeled(message, variant.key_place.clone()));
+        errors.push(Diagnostic::unlabeled(message, variant.key_span.clone()));
     }
 }
 
 fn read_patch(variant: &Entry) -> Result<Patch, Diagnostic> {
     let name = &variant.key;
-    let place = variant.node.place.clone();
+    let span = variant.node.span.clone();
     let Some(entries) = variant.node.as_table() else {
         let message = format!("the variant `{name}` must be a table");
-        return Err(Diagnostic::new_with_help(message, place, EXAMPLE));
+        return Err(Diagnostic::new_with_help(message, span, EXAMPLE));
     };
     if entries.len() > MAX_EDITS {
         let message = format!("the variant `{name}` has more than {MAX_EDITS} keys");
-        return Err(Diagnostic::unlabeled(message, place));
+        return Err(Diagnostic::unlabeled(message, span));
     }
 
     let mut patch = Patch::default();
     for entry in entries {
-        let path = parse_quoted_path(&entry.key, &entry.key_place)?;
+        let path = parse_quoted_path(&entry.key, &entry.key_span)?;
         check_may_differ(&path)?;
         patch.edits.push(Edit {
             path,
@@ -110,10 +110,10 @@ fn read_patch(variant: &Entry) -> Result<Patch, Diagnostic> {
 /// Checks that the value at a path may differ between the cases of a comparison.
 pub(super) fn check_may_differ(path: &[Segment]) -> Result<(), Diagnostic> {
     match path.first() {
-        Some(Segment { key, place }) if SHARED_KEYS.contains(&key.as_str()) => {
+        Some(Segment { key, span }) if SHARED_KEYS.contains(&key.as_str()) => {
             let message = format!("`{key}` cannot differ between the cases of a comparison");
             let help = "set it at the top level of the scenario";
-            Err(Diagnostic::new_with_help(message, place.clone(), help))
+            Err(Diagnostic::new_with_help(message, span.clone(), help))
         }
         _ => Ok(()),
     }

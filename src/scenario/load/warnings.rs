@@ -34,7 +34,7 @@ impl Scenario {
 
     /// The warnings without what the answer of a run says better: overloaded servers and exceeded
     /// limits of systems.
-    pub fn warnings_besides_answer(&self) -> Vec<String> {
+    pub fn warnings_besides_summary(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)
     }
 

@@ -69,7 +69,7 @@ pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
 /// Whether there is a value at a path, and it is not that of a preset.
 pub(super) fn has_own_value(document: &Document, path: &str) -> bool {
     let value = document.get(path);
-    value.is_some_and(|value| !document.is_in_preset(&value.place))
+    value.is_some_and(|value| !document.is_in_preset(&value.span))
 }
 
 /// The keys of the table at a path, quoted for paths.

@@ -58,15 +58,15 @@ impl<'a> Checked<'a> {
 }
 
 impl Evidence {
-    /// The mark of the value at `place` in the text of a preset: in the comments of its lines, or
+    /// The mark of the value at `span` in the text of a preset: in the comments of its lines, or
     /// directly above them. A mark at the header of a table counts for values that have none.
-    pub(crate) fn at(text: &str, place: Range<usize>) -> Evidence {
-        let own = Evidence::in_comments(&comments_at(text, place.clone()));
+    pub(crate) fn at(text: &str, span: Range<usize>) -> Evidence {
+        let own = Evidence::in_comments(&comments_at(text, span.clone()));
         if own != Evidence::Unmarked {
             return own;
         }
 
-        let Some(line_break) = text[..place.start].rfind("\n[") else {
+        let Some(line_break) = text[..span.start].rfind("\n[") else {
             return Evidence::Unmarked;
         };
         let header = line_break + 1;
@@ -88,10 +88,10 @@ impl Evidence {
 }
 
 /// The comment lines directly above a place, followed by the comments in its own lines.
-fn comments_at(text: &str, place: Range<usize>) -> String {
-    let start = text[..place.start].rfind('\n').map_or(0, |end| end + 1);
-    let rest_of_line = text[place.end..].lines().next().unwrap_or_default();
-    let end = place.end + rest_of_line.len();
+fn comments_at(text: &str, span: Range<usize>) -> String {
+    let start = text[..span.start].rfind('\n').map_or(0, |end| end + 1);
+    let rest_of_line = text[span.end..].lines().next().unwrap_or_default();
+    let end = span.end + rest_of_line.len();
 
     let mut comments: Vec<&str> = text[..start]
         .lines()

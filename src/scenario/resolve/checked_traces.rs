@@ -74,8 +74,8 @@ pub(super) struct TraceError {
 }
 
 impl TraceError {
-    pub(super) fn into_diagnostic(self, place: SourceRange) -> Diagnostic {
-        let mut diagnostic = Diagnostic::unlabeled(self.message, place);
+    pub(super) fn into_diagnostic(self, span: SourceRange) -> Diagnostic {
+        let mut diagnostic = Diagnostic::unlabeled(self.message, span);
         diagnostic.help = self.help;
         diagnostic
     }
@@ -206,7 +206,7 @@ fn read_trace(
         reader: reader.clone(),
         start: rows.start().unwrap_or_default(),
         first_bad: tally.bad_rows.first().map(|group| group.describe(file)),
-        broken: Arc::default(),
+        read_error: Arc::default(),
     };
     Ok(CheckedTrace {
         trace,

@@ -515,7 +515,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
         return resolve_random_schedule(rate, spec, end);
     }
 
-    let place = match (&spec.start, &spec.lasting) {
+    let span = match (&spec.start, &spec.lasting) {
         (Some(start), _) => start.span(),
         (None, Some(lasting)) => lasting.span(),
         (None, None) => return Ok(Schedule::Always),
@@ -532,7 +532,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
     };
 
     let start = resolve_start(spec.start.value().copied(), length, file)
-        .map_err(|problem| Diagnostic::from_problem(problem, place))?;
+        .map_err(|problem| Diagnostic::from_problem(problem, span))?;
     let from = Time::ZERO + start;
     Ok(Schedule::At {
         from,
@@ -599,9 +599,9 @@ fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
         return;
     }
     let what = spec.what.get_ref();
-    let mut reject = |message: &str, place: SourceRange| {
+    let mut reject = |message: &str, span: SourceRange| {
         let help = "set `start` or `for`, or remove it";
-        errors.push(Diagnostic::new_with_help(message, place, help));
+        errors.push(Diagnostic::new_with_help(message, span, help));
     };
 
     if let Some(detection_time) = &spec.detection_time

@@ -198,10 +198,10 @@ fn resolve_requirement(
             (earlier.kind != OpKind::Read, earlier.keys.min(step.keys))
         });
     let Some(earlier) = of_same_key.or_else(|| before.iter().rposition(is_linked)) else {
-        if let Some((key, place)) = spec.keys_of_requirement().next() {
+        if let Some((key, span)) = spec.keys_of_requirement().next() {
             errors.push(Diagnostic::new_with_help(
                 format!("`{key}` needs a version, but no earlier step touches this key"),
-                place,
+                span,
                 "write or read it in an earlier step, or read a key that a flow writes together \
                  with it, as in steps = [{ write = \"assets\" }, { write = \"pages\" }]",
             ));

@@ -40,7 +40,7 @@ enum LocationGroup {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     /// Placing clients, replicas and caches. A territory means its weighted cities.
-    Place,
+    Span,
     /// Selecting what sites, links and faults apply to. A territory means the used locations in it,
     /// and a location includes its nodes.
     Select,
@@ -95,7 +95,7 @@ impl<'a> LocationTable<'a> {
             used_names: IndexSet::new(),
             replicas: IndexSet::new(),
             default_edges: IndexMap::new(),
-            purpose: Purpose::Place,
+            purpose: Purpose::Span,
             is_resolving_edges: false,
             unknown_names: IndexMap::new(),
         }
@@ -140,7 +140,7 @@ impl<'a> LocationTable<'a> {
         &mut self,
         location: LocationIx,
         count: u32,
-        place: &SourceRange,
+        span: &SourceRange,
     ) -> Result<Vec<LocationIx>, Diagnostic> {
         self.replicas.insert(location);
         if count == 1 {
@@ -153,9 +153,9 @@ impl<'a> LocationTable<'a> {
             if self.own.contains_key(&node.name) {
                 let message = format!("`{}` is both a node and an own location", node.name);
                 let help = "rename it under [locations.own]";
-                return Err(Diagnostic::new_with_help(message, place.clone(), help));
+                return Err(Diagnostic::new_with_help(message, span.clone(), help));
             }
-            nodes.push(self.add(node, place)?);
+            nodes.push(self.add(node, span)?);
         }
         Ok(nodes)
     }
@@ -190,25 +190,25 @@ impl<'a> LocationTable<'a> {
     pub(super) fn resolve_single(
         &mut self,
         name: &str,
-        place: SourceRange,
+        span: SourceRange,
     ) -> Result<LocationIx, Diagnostic> {
-        self.resolve_location(name, place, &[])
+        self.resolve_location(name, span, &[])
     }
 
     /// Like [`LocationTable::resolve_single`], but also accepts a node such as `Frankfurt.2`.
     pub(super) fn resolve_location_or_node(
         &mut self,
         name: &str,
-        place: SourceRange,
+        span: SourceRange,
     ) -> Result<LocationIx, Diagnostic> {
         let Some((location, number)) = self.split_node(name) else {
-            return self.resolve_single(name, place);
+            return self.resolve_single(name, span);
         };
 
         let node = format!("{}.{number}", self.canonical_name(location));
         match self.used_names.get_index_of(&node) {
             Some(position) => Ok(LocationIx::from_position(position)),
-            None => Err(self.missing_node_error(location, number, place)),
+            None => Err(self.missing_node_error(location, number, span)),
         }
     }
 
@@ -218,7 +218,7 @@ impl<'a> LocationTable<'a> {
         name: &Spanned<String>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let place = name.span();
+        let span = name.span();
         let members = match self.group_named(name.get_ref()) {
             None => match self.resolve_member(name) {
                 Ok(location) => vec![location],
@@ -227,16 +227,16 @@ impl<'a> LocationTable<'a> {
                     Vec::new()
                 }
             },
-            Some(LocationGroup::Edges) => self.resolve_edges(&place, errors),
+            Some(LocationGroup::Edges) => self.resolve_edges(&span, errors),
             Some(LocationGroup::Replicas) => self.replicas.iter().copied().collect(),
             Some(LocationGroup::All) => self.indices().collect(),
             Some(LocationGroup::Territory(territory)) => {
-                self.resolve_territory(territory, &place, errors)
+                self.resolve_territory(territory, &span, errors)
             }
         };
 
         match self.purpose {
-            Purpose::Place => members,
+            Purpose::Span => members,
             Purpose::Select => self.with_nodes(members),
         }
     }
@@ -344,13 +344,13 @@ impl<'a> LocationTable<'a> {
     }
 
     /// The index of a location or node, which is added if it is new.
-    fn add(&mut self, location: Location, place: &SourceRange) -> Result<LocationIx, Diagnostic> {
+    fn add(&mut self, location: Location, span: &SourceRange) -> Result<LocationIx, Diagnostic> {
         if let Some(position) = self.used_names.get_index_of(&location.name) {
             return Ok(LocationIx::from_position(position));
         }
         if self.used.len() == LOCATIONS {
             let message = format!("the scenario uses more than {LOCATIONS} locations");
-            return Err(Diagnostic::unlabeled(message, place.clone()));
+            return Err(Diagnostic::unlabeled(message, span.clone()));
         }
 
         let index = LocationIx::from_position(self.used.len());
@@ -372,18 +372,18 @@ impl<'a> LocationTable<'a> {
     fn resolve_location(
         &mut self,
         name: &str,
-        place: SourceRange,
+        span: SourceRange,
         other_names: &[&str],
     ) -> Result<LocationIx, Diagnostic> {
         if let Some(own) = self.own.get(name) {
-            return self.add(own.clone(), &place);
+            return self.add(own.clone(), &span);
         }
         if let [built_in] = topology::locations_named(name)[..] {
-            return self.add(Location::from_spelling(built_in, name), &place);
+            return self.add(Location::from_spelling(built_in, name), &span);
         }
 
         if !self.unknown_names.contains_key(name) {
-            let error = self.not_a_location_error(name, place, other_names);
+            let error = self.not_a_location_error(name, span, other_names);
             self.unknown_names.insert(name.to_owned(), error);
         }
         Err(self.unknown_names[name].clone())
@@ -408,16 +408,16 @@ impl<'a> LocationTable<'a> {
         all.into_iter().collect()
     }
 
-    /// Resolves each name as a single location. All errors point at `place`.
+    /// Resolves each name as a single location. All errors point at `span`.
     fn resolve_each(
         &mut self,
         names: impl IntoIterator<Item = impl AsRef<str>>,
-        place: &SourceRange,
+        span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let mut locations = Vec::new();
         for name in names {
-            match self.resolve_single(name.as_ref(), place.clone()) {
+            match self.resolve_single(name.as_ref(), span.clone()) {
                 Ok(location) => locations.push(location),
                 Err(error) => errors.push(error),
             }
@@ -425,26 +425,26 @@ impl<'a> LocationTable<'a> {
         locations
     }
 
-    /// Resolves the members of the group `edges`. `place` is where the scenario refers to the
+    /// Resolves the members of the group `edges`. `span` is where the scenario refers to the
     /// group.
     fn resolve_edges(
         &mut self,
-        place: &SourceRange,
+        span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let Some(edges) = &self.spec.edges else {
-            return self.resolve_default_edges(place, errors);
+            return self.resolve_default_edges(span, errors);
         };
         if self.is_resolving_edges {
             let message = "the group `edges` cannot contain itself";
-            errors.push(Diagnostic::unlabeled(message, place.clone()));
+            errors.push(Diagnostic::unlabeled(message, span.clone()));
             return Vec::new();
         }
 
         match edges.get_ref() {
             EdgesSpec::Named(LocationNames::One(name)) if name == "all" => {
                 let codes = topology::edge_cities().map(|city| city.name);
-                self.resolve_each(codes, place, errors)
+                self.resolve_each(codes, span, errors)
             }
             EdgesSpec::Named(names) => {
                 self.is_resolving_edges = true;
@@ -461,14 +461,14 @@ impl<'a> LocationTable<'a> {
 
     fn resolve_default_edges(
         &mut self,
-        place: &SourceRange,
+        span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         if self.default_edges.is_empty() {
             errors.push(
                 Diagnostic::new(
                     "the group `edges` is not defined",
-                    place.clone(),
+                    span.clone(),
                     "no locations",
                 )
                 .with_help("define it: [locations] edges = [\"FRA\", \"SIN\"], or \"all\""),
@@ -476,10 +476,10 @@ impl<'a> LocationTable<'a> {
         }
 
         // Even for a fault, a territory of clients means only the cities that they are in.
-        let purpose = std::mem::replace(&mut self.purpose, Purpose::Place);
+        let purpose = std::mem::replace(&mut self.purpose, Purpose::Span);
         let mut locations = IndexSet::new();
-        for (name, place) in self.default_edges.clone() {
-            locations.extend(self.resolve_name_or_group(&Spanned::new(place, name), errors));
+        for (name, span) in self.default_edges.clone() {
+            locations.extend(self.resolve_name_or_group(&Spanned::new(span, name), errors));
         }
         self.purpose = purpose;
         locations.into_iter().collect()
@@ -489,29 +489,29 @@ impl<'a> LocationTable<'a> {
     fn resolve_largest_cities(
         &mut self,
         count: usize,
-        place: &SourceRange,
+        span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let areas = topology::metropolitan_areas();
         if !(1..=areas.len()).contains(&count) {
             let message = format!("`top` is {count}; it must be from 1 to {}", areas.len());
-            errors.push(Diagnostic::unlabeled(message, place.clone()));
+            errors.push(Diagnostic::unlabeled(message, span.clone()));
             return Vec::new();
         }
 
         let codes = areas[..count].iter().map(|area| area.locations[0].name);
-        self.resolve_each(codes, place, errors)
+        self.resolve_each(codes, span, errors)
     }
 
     fn resolve_territory(
         &mut self,
         territory: &Territory,
-        place: &SourceRange,
+        span: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        if self.purpose == Purpose::Place {
+        if self.purpose == Purpose::Span {
             let codes = territory.cities().iter().map(|city| city.location.name);
-            return self.resolve_each(codes, place, errors);
+            return self.resolve_each(codes, span, errors);
         }
 
         let is_inside = |location: &Location| !location.is_node() && territory.contains(location);
@@ -522,7 +522,7 @@ impl<'a> LocationTable<'a> {
         if inside.is_empty() && self.unknown_names.is_empty() {
             errors.push(Diagnostic::new_with_help(
                 format!("the scenario has no location in {}", territory.name()),
-                place.clone(),
+                span.clone(),
                 "`edgelag list locations` shows the country and continent of each location",
             ));
         }
@@ -533,7 +533,7 @@ impl<'a> LocationTable<'a> {
     fn not_a_location_error(
         &self,
         name: &str,
-        place: SourceRange,
+        span: SourceRange,
         other_names: &[&str],
     ) -> Diagnostic {
         let meanings = topology::locations_named(name);
@@ -561,7 +561,7 @@ impl<'a> LocationTable<'a> {
             let message = format!("unknown location `{}`", shorten_name(name));
             (message, self.help_for_unknown(name, other_names))
         };
-        Diagnostic::new_with_help(message, place, help)
+        Diagnostic::new_with_help(message, span, help)
     }
 
     fn help_for_unknown(&self, name: &str, other_names: &[&str]) -> String {
@@ -586,7 +586,7 @@ impl<'a> LocationTable<'a> {
         names.extend(GROUP_NAMES);
         names.extend(other_names);
 
-        if self.purpose == Purpose::Place {
+        if self.purpose == Purpose::Span {
             for code in topology::names() {
                 names.extend(topology::names_of(code));
             }
@@ -599,7 +599,7 @@ impl<'a> LocationTable<'a> {
         names
     }
 
-    fn missing_node_error(&self, location: &str, number: u32, place: SourceRange) -> Diagnostic {
+    fn missing_node_error(&self, location: &str, number: u32, span: SourceRange) -> Diagnostic {
         let index = self.used_names.get_index_of(self.canonical_name(location));
         let is_child = |node: &&Location| {
             index.is_some_and(|index| node.parent == Some(LocationIx::from_position(index)))
@@ -610,7 +610,7 @@ impl<'a> LocationTable<'a> {
         };
 
         let message = format!("`{location}` has no node {number}");
-        Diagnostic::new_with_help(message, place, help)
+        Diagnostic::new_with_help(message, span, help)
     }
 }
 

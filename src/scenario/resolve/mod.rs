@@ -130,7 +130,7 @@ pub(crate) fn resolve(
     if is_sized && let Some(effort) = missing_effort(&case) {
         return Err(Diagnostic::new_with_help(
             "this traffic takes too long to simulate until it has settled",
-            document.place_of("client"),
+            document.span_of("client"),
             format!("allow more time with --effort {effort}"),
         )
         .into());
@@ -177,7 +177,7 @@ fn with_times<'f>(
     let needed = needed_warmup(&case, &file).max(at_least.warmup);
     let duration = file.duration.take().unwrap_or_else(|| {
         let chosen = choose_duration(&case, &file, file.warmup.unwrap_or_default());
-        Spanned::new(document.place_of("client"), chosen.max(at_least.duration))
+        Spanned::new(document.span_of("client"), chosen.max(at_least.duration))
     });
     // A longer warm-up would leave too little of the trace. `check_warmup` reports that.
     file.warmup
@@ -200,11 +200,11 @@ fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result
         format!("the caches need {needed} to fill, but only {warmup} of the trace can warm them up")
     };
     let mut traces = file.client.values().filter_map(|it| it.trace.as_ref());
-    let place = traces
+    let span = traces
         .next()
-        .map_or(document.place_of("client"), Spanned::span);
+        .map_or(document.span_of("client"), Spanned::span);
     let help = "to measure caches that start empty, set start = \"cold\"";
-    Err(Diagnostic::new_with_help(message, place, help))
+    Err(Diagnostic::new_with_help(message, span, help))
 }
 
 /// A case whose locations are all known, but whose namespaces are not resolved yet.

@@ -315,13 +315,13 @@ impl<'a> NamespaceContext<'a> {
                 entry,
                 problem,
             }) => {
-                let place = field
-                    .and_then(|field| self.place_of_policy_parameter(field, entry.as_deref()))
+                let span = field
+                    .and_then(|field| self.span_of_policy_parameter(field, entry.as_deref()))
                     .unwrap_or_else(|| replication.span());
                 let is_overridden =
-                    self.document.is_in_preset(&place) && !self.document.is_in_preset(&replicas);
+                    self.document.is_in_preset(&span) && !self.document.is_in_preset(&replicas);
 
-                let error = Diagnostic::unlabeled(problem, place);
+                let error = Diagnostic::unlabeled(problem, span);
                 if !is_overridden {
                     return Err(error);
                 }
@@ -334,7 +334,7 @@ impl<'a> NamespaceContext<'a> {
 
     /// Where the scenario sets a parameter such as `r` in `replication.quorum = { r = 2 }`, or
     /// the key `entry` within it.
-    fn place_of_policy_parameter(
+    fn span_of_policy_parameter(
         &self,
         parameter: &str,
         entry: Option<&str>,
@@ -343,11 +343,11 @@ impl<'a> NamespaceContext<'a> {
         let policy = self.document.get(&path)?.as_table()?.iter().next()?;
         let value = policy.node.as_table()?.get(parameter)?;
         let Some(key) = entry else {
-            return Some(value.place.clone());
+            return Some(value.span.clone());
         };
 
         let entry = value.as_table()?.iter().find(|entry| entry.key == key)?;
-        Some(entry.key_place.clone())
+        Some(entry.key_span.clone())
     }
 
     /// Resolves the keys of the namespace. If the scenario sets no count, the count is the number

@@ -15,7 +15,7 @@ use edgelag_model::topology::{Location, enclosing_location};
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::spec::file::ScenarioFile;
 use crate::spec::network::{NetworkSpec, RttSpec};
-use crate::spec::{NO_PLACE, OptionalValue};
+use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 
 /// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
@@ -112,7 +112,7 @@ impl NetworkCache {
         let network = match builder.build(files) {
             Ok(network) => Arc::new(network),
             Err(problem) => {
-                errors.push(Diagnostic::from_problem(problem, place_of_rtt(spec)));
+                errors.push(Diagnostic::from_problem(problem, span_of_rtt(spec)));
                 return None;
             }
         };
@@ -128,8 +128,8 @@ impl NetworkCache {
 }
 
 /// Where the scenario sets `network.rtt`.
-fn place_of_rtt(spec: &NetworkSpec) -> SourceRange {
-    spec.rtt.as_ref().map_or(NO_PLACE, Spanned::span)
+fn span_of_rtt(spec: &NetworkSpec) -> SourceRange {
+    spec.rtt.as_ref().map_or(NO_SPAN, Spanned::span)
 }
 
 /// Converts `network.legs` and each `network.link` into a route, in this order. If several routes
@@ -242,7 +242,7 @@ impl NetworkBuilder<'_> {
 
     fn build_constant(self, rtt: Duration) -> Network {
         let between = |a, b| match relation(self.locations, a, b) {
-            Relation::SamePlace => Duration::ZERO,
+            Relation::SameSpan => Duration::ZERO,
             // Nodes are never farther apart than locations.
             Relation::Siblings => rtt.min(RTT_BETWEEN_NODES),
             Relation::Remote => rtt,
@@ -372,7 +372,7 @@ impl NetworkBuilder<'_> {
 #[derive(Clone, Copy)]
 enum Relation {
     /// They are the same, or one is a node of the other.
-    SamePlace,
+    SameSpan,
     /// They are different nodes of one location.
     Siblings,
     /// They are, or belong to, different locations.
@@ -383,7 +383,7 @@ impl Relation {
     /// The default round-trip time within a location; `None` between locations.
     fn local_round_trip(self) -> Option<Duration> {
         match self {
-            Relation::SamePlace => Some(RTT_WITHIN_A_LOCATION),
+            Relation::SameSpan => Some(RTT_WITHIN_A_LOCATION),
             Relation::Siblings => Some(RTT_BETWEEN_NODES),
             Relation::Remote => None,
         }
@@ -396,7 +396,7 @@ fn relation(locations: &[Location], a: LocationIx, b: LocationIx) -> Relation {
     } else if a != b && locations[a].is_node() && locations[b].is_node() {
         Relation::Siblings
     } else {
-        Relation::SamePlace
+        Relation::SameSpan
     }
 }
 

@@ -16,7 +16,7 @@ use crate::text::{Diagnostic, SourceRange};
 /// A peak, and where the scenario names it.
 struct WrittenPeak {
     peak: Peak,
-    place: SourceRange,
+    span: SourceRange,
 }
 
 /// Returns the peaks in order of time, and gives the populations a stream for each peak and
@@ -31,10 +31,10 @@ pub(super) fn resolve_peaks(
 
     let mut written = Vec::new();
     for (name, spec) in &file.peak {
-        let place = name.span();
+        let span = name.span();
         match resolve_peak(name.get_ref(), spec, file) {
-            Ok(peak) => written.push(WrittenPeak { peak, place }),
-            Err(problem) => errors.push(Diagnostic::from_problem(problem, place)),
+            Ok(peak) => written.push(WrittenPeak { peak, span }),
+            Err(problem) => errors.push(Diagnostic::from_problem(problem, span)),
         }
     }
     written.sort_by_key(|written| written.peak.from);
@@ -44,7 +44,7 @@ pub(super) fn resolve_peaks(
         return Vec::new();
     };
     if let Err(problem) = check_clients(file, populations, written.len()) {
-        errors.push(Diagnostic::from_problem(problem, first.place.clone()));
+        errors.push(Diagnostic::from_problem(problem, first.span.clone()));
         return Vec::new();
     }
 
@@ -80,11 +80,7 @@ fn check_overlaps(peaks: &[WrittenPeak], errors: &mut Vec<Diagnostic>) {
             );
             let end = earlier.peak.until.since(Time::ZERO);
             let help = format!("let it start at {end} or later");
-            errors.push(Diagnostic::new_with_help(
-                message,
-                later.place.clone(),
-                help,
-            ));
+            errors.push(Diagnostic::new_with_help(message, later.span.clone(), help));
         }
     }
 }

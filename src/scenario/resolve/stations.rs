@@ -77,7 +77,7 @@ struct ServerKeys<'a> {
     servers: Option<&'a Spanned<u32>>,
     queue: Option<&'a Spanned<u32>>,
     /// Where `service` is set.
-    service_place: Option<SourceRange>,
+    service_span: Option<SourceRange>,
     service: ServiceTimes,
     /// The times that differ at the primary.
     primary: ServiceTimes,
@@ -97,7 +97,7 @@ impl<'a> ServerKeys<'a> {
         ServerKeys {
             servers: tier.servers.as_ref(),
             queue: tier.queue.as_ref(),
-            service_place: tier.service.as_ref().map(Spanned::span),
+            service_span: tier.service.as_ref().map(Spanned::span),
             service: tier
                 .service
                 .value()
@@ -111,7 +111,7 @@ impl<'a> ServerKeys<'a> {
         ServerKeys {
             servers: spec.servers.as_ref(),
             queue: spec.queue.as_ref(),
-            service_place: spec.service.as_ref().map(Spanned::span),
+            service_span: spec.service.as_ref().map(Spanned::span),
             service: spec
                 .service
                 .value()
@@ -217,8 +217,8 @@ pub(super) fn check_server_values(spec: &NamespaceSpec, errors: &mut Vec<Diagnos
     for role in ServerRole::ALL {
         let keys = ServerKeys::new(spec, role);
         check_server_count(keys.servers, errors);
-        if let Some(place) = keys.service_place {
-            check_service(!keys.primary.or(&keys.service).is_empty(), place, errors);
+        if let Some(span) = keys.service_span {
+            check_service(!keys.primary.or(&keys.service).is_empty(), span, errors);
         }
     }
 }
@@ -239,12 +239,12 @@ pub(super) fn check_server_count(servers: Option<&Spanned<u32>>, errors: &mut Ve
 }
 
 /// Reports a `service` table without any time.
-pub(super) fn check_service(has_time: bool, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+pub(super) fn check_service(has_time: bool, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     if !has_time {
         let help = "set a time, such as service = \"4ms\"";
         errors.push(Diagnostic::new_with_help(
             "`service` sets no time",
-            place,
+            span,
             help,
         ));
     }
@@ -278,7 +278,7 @@ pub(super) fn check_stations(
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
             // Keys that fit together are valid even if sites override them everywhere.
-            let written = match (&keys.service_place, keys.servers) {
+            let written = match (&keys.service_span, keys.servers) {
                 (Some(_), Some(_)) => Effect::Queues,
                 (Some(_), None) => Effect::TakesTime,
                 (None, _) => Effect::None,

@@ -19,7 +19,7 @@ use crate::resolve::traces::CaseTraces;
 use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
 use crate::spec::file::ScenarioFile;
 use crate::spec::locations::ClientLocationsSpec;
-use crate::spec::{NO_PLACE, OptionalValue};
+use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::{Diagnostic, SourceRange, check_name};
 
 /// Maximum number of closed-loop clients at one location.
@@ -129,7 +129,7 @@ impl TrafficContext<'_> {
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
             errors.push(Diagnostic::new_with_help(
                 "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
-                self.spec.mix.as_ref().map_or(NO_PLACE, Spanned::span),
+                self.spec.mix.as_ref().map_or(NO_SPAN, Spanned::span),
                 "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
                  or use mix B",
             ));
@@ -160,12 +160,12 @@ impl TrafficContext<'_> {
 
         let Some(sum) = Rate::per_second(sum) else {
             let message = "the sum of the rates is too large";
-            errors.push(Diagnostic::unlabeled(message, first.place.clone()));
+            errors.push(Diagnostic::unlabeled(message, first.span.clone()));
             return ClientTraffic::default();
         };
         // If all rates are 0, nothing arrives, and any mix will do.
         let mix = Mix::try_from(weights).unwrap_or_default();
-        let arrivals = Spanned::new(first.place.clone(), ArrivalsSpec::Poisson(sum));
+        let arrivals = Spanned::new(first.span.clone(), ArrivalsSpec::Poisson(sum));
         self.resolve_arrivals(&arrivals, mix, errors)
     }
 
@@ -176,14 +176,14 @@ impl TrafficContext<'_> {
             ("mix", self.spec.mix.as_ref().map(Spanned::span)),
             ("trace", self.spec.trace.as_ref().map(Spanned::span)),
         ];
-        for (key, place) in other_forms {
-            let Some(place) = place else { continue };
+        for (key, span) in other_forms {
+            let Some(span) = span else { continue };
 
             let message = format!("`{key}` and `{}` cannot be combined", rate.key());
             let help = "set either rates (`reads`, `writes`), or `arrivals` and `mix`, \
                         or a `trace`";
-            let error = Diagnostic::new_with_help(message, place, help);
-            errors.push(error.with_secondary(rate.place.clone(), "a total rate"));
+            let error = Diagnostic::new_with_help(message, span, help);
+            errors.push(error.with_secondary(rate.span.clone(), "a total rate"));
         }
     }
 
@@ -340,7 +340,7 @@ impl TrafficContext<'_> {
     fn resolve_bursts(
         &self,
         spec: &BurstsSpec,
-        place: SourceRange,
+        span: SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Pulses> {
         if let Some(&first) = spec.at.first()
@@ -348,7 +348,7 @@ impl TrafficContext<'_> {
         {
             errors.push(Diagnostic::new_with_help(
                 format!("the burst at {first} starts after the end of the trial"),
-                place.clone(),
+                span.clone(),
                 "set an earlier `at`, or a longer duration",
             ));
         }
@@ -356,7 +356,7 @@ impl TrafficContext<'_> {
         match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
             Ok(pulses) => Some(pulses),
             Err(problem) => {
-                errors.push(Diagnostic::from_problem(problem, place));
+                errors.push(Diagnostic::from_problem(problem, span));
                 None
             }
         }

@@ -92,14 +92,14 @@ fn location_names(value: &Node) -> Vec<Spanned<String>> {
         }
         let keys = table.iter();
         return keys
-            .map(|entry| Spanned::new(entry.key_place.clone(), entry.key.clone()))
+            .map(|entry| Spanned::new(entry.key_span.clone(), entry.key.clone()))
             .collect();
     }
 
     let items = value.as_array().unwrap_or(std::slice::from_ref(value));
     items
         .iter()
-        .filter_map(|item| Some(Spanned::new(item.place.clone(), item.as_str()?.to_owned())))
+        .filter_map(|item| Some(Spanned::new(item.span.clone(), item.as_str()?.to_owned())))
         .collect()
 }
 
@@ -114,7 +114,7 @@ fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagno
         if let Some(name) = value.as_str()
             && !known.contains(&name)
         {
-            errors.push(unknown_namespace_error(name, value.place.clone(), known));
+            errors.push(unknown_namespace_error(name, value.span.clone(), known));
         }
     }
 }
@@ -127,7 +127,7 @@ fn check_thresholds(document: &Document, namespaces: Vec<&str>, errors: &mut Vec
         .iter()
         .filter_map(|threshold| {
             Some(Spanned::new(
-                threshold.place.clone(),
+                threshold.span.clone(),
                 threshold.as_str()?.to_owned(),
             ))
         })

@@ -33,14 +33,14 @@ struct Excess {
     obstacle: SamplingObstacle,
 }
 
-/// The error for a scenario that asks for a sample at `place`, although it has an obstacle.
+/// The error for a scenario that asks for a sample at `span`, although it has an obstacle.
 pub(crate) fn refusal(
     obstacle: &SamplingObstacle,
-    place: SourceRange,
+    span: SourceRange,
     document: &Document,
 ) -> Diagnostic {
     let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
-    with_place_of(Diagnostic::unlabeled(message, place), obstacle, document)
+    with_span_of(Diagnostic::unlabeled(message, span), obstacle, document)
         .with_help(&obstacle.fix)
         .with_help("or simulate all operations: sample = \"off\"")
         .with_help(SHORTER_OR_SPLIT)
@@ -64,7 +64,7 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
     let Some(Excess { what, obstacle }) = excess_of(case) else {
         return error;
     };
-    with_place_of(error, &obstacle, document)
+    with_span_of(error, &obstacle, document)
         .with_help(format!("{what}: {}", obstacle.reason))
         .with_help(obstacle.fix)
 }
@@ -163,13 +163,9 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
     None
 }
 
-fn with_place_of(
-    error: Diagnostic,
-    obstacle: &SamplingObstacle,
-    document: &Document,
-) -> Diagnostic {
+fn with_span_of(error: Diagnostic, obstacle: &SamplingObstacle, document: &Document) -> Diagnostic {
     match written_key(obstacle, document) {
-        Some(key) => error.with_secondary(document.place_of(&key), "the obstacle"),
+        Some(key) => error.with_secondary(document.span_of(&key), "the obstacle"),
         None => error,
     }
 }

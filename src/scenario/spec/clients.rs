@@ -17,7 +17,7 @@ use edgelag_model::workload::{
 
 use crate::spec::locations::ClientLocationsSpec;
 use crate::spec::steps::{StepOperation, StepSpec};
-use crate::spec::{NO_PLACE, OptionalValue};
+use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::SourceRange;
 
 /// A population of clients with the same behavior.
@@ -170,7 +170,7 @@ impl ClientSpec {
             Some(TotalRate {
                 kind,
                 per_second: rate.get_ref().as_per_second(),
-                place: rate.span(),
+                span: rate.span(),
             })
         })
     }
@@ -183,7 +183,7 @@ pub(crate) const TOTAL_RATE_KEYS: [&str; 4] = ["reads", "writes", "updates", "de
 pub(crate) struct TotalRate {
     pub(crate) kind: OpKind,
     pub(crate) per_second: f64,
-    pub(crate) place: SourceRange,
+    pub(crate) span: SourceRange,
 }
 
 impl TotalRate {
@@ -269,5 +269,5 @@ pub(crate) struct SessionsSpec {
 }
 
 fn no_route_changes() -> Spanned<Probability> {
-    Spanned::new(NO_PLACE, Probability::ZERO)
+    Spanned::new(NO_SPAN, Probability::ZERO)
 }

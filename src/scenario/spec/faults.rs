@@ -57,7 +57,7 @@ pub(crate) enum FaultKindSpec {
     LinkLossy(LossyLinkSpec),
     /// Network partition: no messages pass between these locations and all others. Messages among
     /// them still pass.
-    Partition(PlacesSpec),
+    Partition(LocationListSpec),
     /// These locations are down, with their caches, replicas and client endpoints. Caches restart
     /// empty.
     SiteDown(SiteDownSpec),
@@ -179,7 +179,7 @@ pub(crate) struct LossyLinkSpec {
 /// Locations that a fault affects.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct PlacesSpec {
+pub(crate) struct LocationListSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
     /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,

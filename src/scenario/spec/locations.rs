@@ -121,11 +121,11 @@ pub(crate) enum LocationNames {
 }
 
 impl LocationNames {
-    /// The names as a list. `place` is the place of the whole value, and becomes the place of a
+    /// The names as a list. `span` is the place of the whole value, and becomes the place of a
     /// single name.
-    pub(crate) fn list(&self, place: SourceRange) -> Vec<Spanned<String>> {
+    pub(crate) fn list(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
-            LocationNames::One(name) => vec![Spanned::new(place, name.clone())],
+            LocationNames::One(name) => vec![Spanned::new(span, name.clone())],
             LocationNames::Several(names) => names.clone(),
         }
     }
@@ -181,10 +181,10 @@ pub(crate) enum ClientLocationsSpec {
 }
 
 impl ClientLocationsSpec {
-    /// The names of the locations and groups. `place` is the place of the whole value.
-    pub(crate) fn names(&self, place: SourceRange) -> Vec<Spanned<String>> {
+    /// The names of the locations and groups. `span` is the place of the whole value.
+    pub(crate) fn names(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
-            ClientLocationsSpec::Names(names) => names.list(place),
+            ClientLocationsSpec::Names(names) => names.list(span),
             ClientLocationsSpec::Weights(weights) => weights.keys().cloned().collect(),
         }
     }

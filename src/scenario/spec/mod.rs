@@ -19,7 +19,7 @@ use crate::text::SourceRange;
 
 /// The place of something that the scenario does not contain, such as a default value or a missing
 /// table.
-pub(crate) const NO_PLACE: SourceRange = 0..0;
+pub(crate) const NO_SPAN: SourceRange = 0..0;
 
 /// An optional key of a table.
 pub(crate) trait OptionalValue<T> {

@@ -15,7 +15,7 @@ use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable, ServiceTime
 use edgelag_model::workload::Keys;
 
 use crate::spec::locations::{LocationNames, ReplicasSpec};
-use crate::spec::{NO_PLACE, OptionalValue};
+use crate::spec::{NO_SPAN, OptionalValue};
 
 /// A set of keys with the same placement, replication and caching.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -82,7 +82,7 @@ pub(crate) struct NamespaceSpec {
 
 /// Keys without a count, which the traces of the namespace then determine.
 fn keys_of_traces() -> Spanned<Keys> {
-    Spanned::new(NO_PLACE, Keys::default())
+    Spanned::new(NO_SPAN, Keys::default())
 }
 
 impl NamespaceSpec {

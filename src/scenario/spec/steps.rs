@@ -95,6 +95,6 @@ impl StepSpec {
             ("by_version", self.by_version.as_ref().map(Spanned::span)),
         ];
         keys.into_iter()
-            .filter_map(|(key, place)| Some((key, place?)))
+            .filter_map(|(key, span)| Some((key, span?)))
     }
 }

@@ -64,7 +64,7 @@ impl<'a> NodeDeserializer<'a> {
         let mut entries = self.remaining_entries(table);
         let Some((index, entry)) = entries.next() else {
             let error = ReadError::mismatch(one_of(known), "an empty table");
-            return Err(error.with_default_place(&self.node.place));
+            return Err(error.with_default_span(&self.node.span));
         };
 
         if let Some((second_index, second)) = entries.next() {
@@ -72,9 +72,9 @@ impl<'a> NodeDeserializer<'a> {
             check_key(entry, index, known)?;
             check_key(second, second_index, known)?;
 
-            let first = entry.key_place.clone();
+            let first = entry.key_span.clone();
             let error = ReadError::new(ReadErrorKind::SeveralChoices { first });
-            return Err(error.with_default_place(&second.key_place));
+            return Err(error.with_default_span(&second.key_span));
         }
 
         Ok(ChoiceWithValue {
@@ -91,7 +91,7 @@ fn check_key(entry: &Entry, index: usize, known: &'static [&'static str]) -> Res
         return Ok(());
     }
     let error = ReadError::unknown_field(&entry.key, known);
-    Err(error.with_default_place(&entry.key_place).in_child(index))
+    Err(error.with_default_span(&entry.key_span).in_child(index))
 }
 
 fn one_of(choices: &[&str]) -> String {
@@ -121,7 +121,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
             }),
             Value::Table(table) => visitor.visit_map(self.table_access(table)),
         };
-        result.map_err(|error| error.with_default_place(&self.node.place))
+        result.map_err(|error| error.with_default_span(&self.node.span))
     }
 
     /// TOML has no null: a value that is written is `Some`.
@@ -145,7 +145,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
     ) -> Result<V::Value, ReadError> {
         // `Spanned<T>` asks for its place by pretending to be a struct with a special name.
         if is_spanned(name) {
-            return visitor.visit_map(SpannedDeserializer::new(self, self.node.place.clone()));
+            return visitor.visit_map(SpannedDeserializer::new(self, self.node.span.clone()));
         }
 
         let Value::Table(table) = &self.node.value else {
@@ -153,7 +153,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
                 keys: fields,
                 found: self.node.value.kind(),
             });
-            return Err(error.with_default_place(&self.node.place));
+            return Err(error.with_default_span(&self.node.span));
         };
 
         // Unknown keys are errors in every struct, even without `deny_unknown_fields`.
@@ -163,7 +163,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
 
         visitor
             .visit_map(self.table_access(table))
-            .map_err(|error| error.with_default_place(&self.node.place))
+            .map_err(|error| error.with_default_span(&self.node.span))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -177,7 +177,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
             Value::Table(table) => visitor.visit_enum(self.read_single_choice(table, variants)?),
             other => Err(ReadError::mismatch(one_of(variants), other.kind())),
         };
-        result.map_err(|error| error.with_default_place(&self.node.place))
+        result.map_err(|error| error.with_default_span(&self.node.span))
     }
 
     /// Accepts a date as a string, too: TOML parses an unquoted `2025-06-12` as a date, even where
@@ -233,7 +233,7 @@ impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
 
         seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
             .map(Some)
-            .map_err(|error| error.with_default_place(&node.place).in_child(index))
+            .map_err(|error| error.with_default_span(&node.span).in_child(index))
     }
 }
 
@@ -267,7 +267,7 @@ impl<'de> MapAccess<'de> for TableAccess<'_> {
         let entry = self.table.entry_at(index);
         seed.deserialize(KeyDeserializer { entry })
             .map(Some)
-            .map_err(|error| error.in_key(&entry.key_place).in_child(index))
+            .map_err(|error| error.in_key(&entry.key_span).in_child(index))
     }
 
     fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ReadError> {
@@ -276,7 +276,7 @@ impl<'de> MapAccess<'de> for TableAccess<'_> {
 
         let node = &self.table.entry_at(index).node;
         seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
-            .map_err(|error| error.with_default_place(&node.place).in_child(index))
+            .map_err(|error| error.with_default_span(&node.span).in_child(index))
     }
 }
 
@@ -308,7 +308,7 @@ impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
     ) -> Result<V::Value, ReadError> {
         if is_spanned(name) {
             let key = StrDeserializer::<ReadError>::new(&self.entry.key);
-            return visitor.visit_map(SpannedDeserializer::new(key, self.entry.key_place.clone()));
+            return visitor.visit_map(SpannedDeserializer::new(key, self.entry.key_span.clone()));
         }
         self.deserialize_any(visitor)
     }
@@ -417,7 +417,7 @@ impl<'a> ChoiceWithValue<'a> {
     /// Adds the place and the path of this alternative to an error in its value.
     fn add_context(&self, error: ReadError) -> ReadError {
         error
-            .with_default_place(&self.entry.node.place)
+            .with_default_span(&self.entry.node.span)
             .in_alternative(self.index)
     }
 }
@@ -429,7 +429,7 @@ impl<'de> EnumAccess<'de> for ChoiceWithValue<'_> {
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), ReadError> {
         let variant = seed
             .deserialize(KeyDeserializer { entry: self.entry })
-            .map_err(|error| error.with_default_place(&self.entry.key_place))?;
+            .map_err(|error| error.with_default_span(&self.entry.key_span))?;
         Ok((variant, self))
     }
 }

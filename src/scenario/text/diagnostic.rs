@@ -12,9 +12,9 @@ pub type SourceRange = Range<usize>;
 pub(crate) const TEXT_START: SourceRange = 0..0;
 
 /// Moves a place by `offset`, after its text has moved in the source map.
-pub(super) fn shift(place: &mut SourceRange, offset: usize) {
-    place.start += offset;
-    place.end += offset;
+pub(super) fn shift(span: &mut SourceRange, offset: usize) {
+    span.start += offset;
+    span.end += offset;
 }
 
 /// An error in a scenario.
@@ -34,15 +34,15 @@ pub struct Diagnostic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Label {
     /// The underlined part of the source.
-    pub place: SourceRange,
+    pub span: SourceRange,
     /// A few words beside the underline.
     pub text: Option<String>,
 }
 
 impl Label {
-    fn new(place: SourceRange, text: impl Into<String>) -> Self {
+    fn new(span: SourceRange, text: impl Into<String>) -> Self {
         Self {
-            place,
+            span,
             text: non_empty(text.into()),
         }
     }
@@ -56,17 +56,17 @@ impl Diagnostic {
     /// An error with `label` beside its place. An empty label is omitted.
     pub(crate) fn new(
         message: impl Into<String>,
-        place: SourceRange,
+        span: SourceRange,
         label: impl Into<String>,
     ) -> Self {
-        Self::unlabeled(message, place).with_label(label)
+        Self::unlabeled(message, span).with_label(label)
     }
 
     /// An error that only underlines its place.
-    pub(crate) fn unlabeled(message: impl Into<String>, place: SourceRange) -> Self {
+    pub(crate) fn unlabeled(message: impl Into<String>, span: SourceRange) -> Self {
         Self {
             message: message.into(),
-            primary: Label { place, text: None },
+            primary: Label { span, text: None },
             secondary: Vec::new(),
             help: Vec::new(),
         }
@@ -75,15 +75,15 @@ impl Diagnostic {
     /// An error that underlines its place and has a line of help.
     pub(crate) fn new_with_help(
         message: impl Into<String>,
-        place: SourceRange,
+        span: SourceRange,
         help: impl Into<String>,
     ) -> Self {
-        Self::unlabeled(message, place).with_help(help)
+        Self::unlabeled(message, span).with_help(help)
     }
 
-    /// The error for a problem with the value at `place`.
-    pub(crate) fn from_problem(problem: Problem, place: SourceRange) -> Self {
-        let mut diagnostic = Self::unlabeled(problem.message, place);
+    /// The error for a problem with the value at `span`.
+    pub(crate) fn from_problem(problem: Problem, span: SourceRange) -> Self {
+        let mut diagnostic = Self::unlabeled(problem.message, span);
         diagnostic.help.extend(problem.help);
         diagnostic
     }
@@ -91,14 +91,14 @@ impl Diagnostic {
     /// Sets the words beside the primary place.
     #[must_use]
     pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {
-        self.primary = Label::new(self.primary.place, label);
+        self.primary = Label::new(self.primary.span, label);
         self
     }
 
     /// Adds another place that explains the error.
     #[must_use]
-    pub(crate) fn with_secondary(mut self, place: SourceRange, label: impl Into<String>) -> Self {
-        self.secondary.push(Label::new(place, label));
+    pub(crate) fn with_secondary(mut self, span: SourceRange, label: impl Into<String>) -> Self {
+        self.secondary.push(Label::new(span, label));
         self
     }
 
@@ -113,9 +113,9 @@ impl Diagnostic {
 
     /// Moves all places by `offset`.
     pub(super) fn shifted(mut self, offset: usize) -> Self {
-        shift(&mut self.primary.place, offset);
+        shift(&mut self.primary.span, offset);
         for label in &mut self.secondary {
-            shift(&mut label.place, offset);
+            shift(&mut label.span, offset);
         }
         self
     }
@@ -147,7 +147,7 @@ impl Diagnostics {
     /// Sorts a list of errors, which must not be empty, by place. Errors at the same place stay in
     /// the order in which they were found.
     pub(super) fn from_unsorted(mut list: Vec<Diagnostic>) -> Self {
-        list.sort_by_key(|diagnostic| diagnostic.primary.place.start);
+        list.sort_by_key(|diagnostic| diagnostic.primary.span.start);
         Self { list }
     }
 

@@ -91,8 +91,8 @@ impl Document {
     }
 
     /// Whether a place is in the text of a preset.
-    pub(crate) fn is_in_preset(&self, place: &SourceRange) -> bool {
-        let source = self.sources.locate(place);
+    pub(crate) fn is_in_preset(&self, span: &SourceRange) -> bool {
+        let source = self.sources.locate(span);
         source.is_some_and(|source| source.name.starts_with("preset:"))
     }
 
@@ -152,53 +152,53 @@ impl Document {
             item_start += item.len() + ",".len();
         }
         Ok(WrittenList {
-            prefix_place: text_start..list_start,
-            place: list_start..list_start + list.len(),
+            prefix_span: text_start..list_start,
+            span: list_start..list_start + list.len(),
             items,
         })
     }
 
     /// Replaces the value at a path, whatever it is. Errors in the path, and the keys that it
-    /// creates, get the place `path_place`.
+    /// creates, get the place `path_span`.
     ///
     /// # Errors
     /// The path is invalid, or leads through something other than a table or an existing element.
     pub(crate) fn set_value(
         &mut self,
         path: &str,
-        path_place: &SourceRange,
+        path_span: &SourceRange,
         value: Node,
     ) -> Result<(), Diagnostics> {
-        let segments = parse_quoted_path(path, path_place)?;
+        let segments = parse_quoted_path(path, path_span)?;
         Ok(path::put(&mut self.root, &segments, value)?)
     }
 
     /// Narrows the place of a string to a part of that string.
     ///
-    /// `place` is where the string is written, with its quotes. `text` is its value, and `part` is
+    /// `span` is where the string is written, with its quotes. `text` is its value, and `part` is
     /// a range in `text`. If the string contains escapes, offsets in `text` do not match the
-    /// source, and the whole `place` is returned.
-    pub(crate) fn place_within_string(
+    /// source, and the whole `span` is returned.
+    pub(crate) fn span_within_string(
         &self,
-        place: &SourceRange,
+        span: &SourceRange,
         text: &str,
         part: &Range<usize>,
     ) -> SourceRange {
-        let written = match self.sources.locate(place) {
+        let written = match self.sources.locate(span) {
             Some(located) => &located.text[located.range],
             None => "",
         };
         let Some(opening_quotes) = written.find(text) else {
-            return place.clone();
+            return span.clone();
         };
 
-        let text_start = place.start + opening_quotes;
+        let text_start = span.start + opening_quotes;
         text_start + part.start..text_start + part.end
     }
 
     /// Removes and returns all entries. The texts stay.
     pub(crate) fn take_root(&mut self) -> Node {
-        let empty = Node::table(Table::default(), self.root.place.clone());
+        let empty = Node::table(Table::default(), self.root.span.clone());
         std::mem::replace(&mut self.root, empty)
     }
 
@@ -229,8 +229,8 @@ impl Document {
     }
 
     /// The place of the value at a dotted path, or the start of the text if there is no value.
-    pub(crate) fn place_of(&self, path: &str) -> SourceRange {
-        self.get(path).map_or(TEXT_START, |node| node.place.clone())
+    pub(crate) fn span_of(&self, path: &str) -> SourceRange {
+        self.get(path).map_or(TEXT_START, |node| node.span.clone())
     }
 
     /// Removes and returns the node at a dotted path.
@@ -256,7 +256,7 @@ impl Document {
         let Some(node) = self.get(path) else {
             let message = format!("missing key `{path}`");
             let label = format!("`{path}` is required in the scenario");
-            return Err(Diagnostic::new(message, self.root.place.clone(), label).into());
+            return Err(Diagnostic::new(message, self.root.span.clone(), label).into());
         };
         recovery::deserialize(node, Some(path))
     }
@@ -345,8 +345,8 @@ pub(crate) fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
 
 /// The result of [`Document::parse_list`].
 pub(crate) struct WrittenList {
-    pub(crate) prefix_place: SourceRange,
-    pub(crate) place: SourceRange,
+    pub(crate) prefix_span: SourceRange,
+    pub(crate) span: SourceRange,
     /// At least one.
     pub(crate) items: Vec<Node>,
 }
@@ -377,20 +377,20 @@ fn split_items(list: &str) -> Vec<&str> {
 /// must be valid TOML.
 fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> {
     let value = text.trim();
-    let place = path::trimmed_place(text, offset);
+    let span = path::trimmed_span(text, offset);
     if value.is_empty() {
         let help = "for an empty string, write \"\"";
-        return Err(Diagnostic::new_with_help("the value is missing", place, help).into());
+        return Err(Diagnostic::new_with_help("the value is missing", span, help).into());
     }
 
     match parse_value(value) {
         Ok(mut node) => {
-            node.shift(place.start);
+            node.shift(span.start);
             Ok(node)
         }
-        Err(errors) if is_meant_as_toml(value) => Err(errors.shifted(place.start)),
+        Err(errors) if is_meant_as_toml(value) => Err(errors.shifted(span.start)),
         Err(_) => Ok(Node {
-            place,
+            span,
             value: Value::String(value.to_owned()),
         }),
     }

@@ -17,7 +17,7 @@ const DEPTH_LIMIT: usize = 40;
 pub(crate) struct Segment {
     /// The key or number, without quotes and escapes.
     pub(crate) key: String,
-    pub(crate) place: SourceRange,
+    pub(crate) span: SourceRange,
 }
 
 /// The keys that lead to a value.
@@ -37,7 +37,7 @@ impl Segment {
     fn to_entry(&self, node: Node) -> Entry {
         Entry {
             key: self.key.clone(),
-            key_place: self.place.clone(),
+            key_span: self.span.clone(),
             node,
         }
     }
@@ -66,17 +66,17 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
 }
 
 /// Splits a path that is a value or a quoted key of a document, such as a swept key. All keys, and
-/// any error, get the `place` of the whole path.
+/// any error, get the `span` of the whole path.
 pub(crate) fn parse_quoted_path(
     text: &str,
-    place: &SourceRange,
+    span: &SourceRange,
 ) -> Result<Vec<Segment>, Diagnostic> {
     let mut segments = parse_path(text, 0).map_err(|mut error| {
-        error.primary.place = place.clone();
+        error.primary.span = span.clone();
         error
     })?;
     for segment in &mut segments {
-        segment.place = place.clone();
+        segment.span = span.clone();
     }
     Ok(segments)
 }
@@ -88,33 +88,33 @@ fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
                                  variant: [variant.NAME]";
 
     let written = text.trim();
-    let place = trimmed_place(text, offset);
+    let span = trimmed_span(text, offset);
     if written.is_empty() {
         let message = "the path has an empty key";
-        return Err(Diagnostic::new_with_help(message, place, SYNTAX_HELP));
+        return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
     }
 
     if written.starts_with(['"', '\'']) {
         let Ok(Value::String(key)) = parse_value(written).map(|node| node.value) else {
             let message = "the quoted key is not closed";
-            return Err(Diagnostic::new_with_help(message, place, SYNTAX_HELP));
+            return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
         };
-        return Ok(Segment { key, place });
+        return Ok(Segment { key, span });
     }
 
     if written.contains('*') {
         let message = "wildcards are not supported in keys";
-        return Err(Diagnostic::new_with_help(message, place, WILDCARD_HELP));
+        return Err(Diagnostic::new_with_help(message, span, WILDCARD_HELP));
     }
     if !written.chars().all(is_allowed_without_quotes) {
         return Err(Diagnostic::new_with_help(
             "the key needs quotes",
-            place,
+            span,
             SYNTAX_HELP,
         ));
     }
     let key = written.to_owned();
-    Ok(Segment { key, place })
+    Ok(Segment { key, span })
 }
 
 fn is_allowed_without_quotes(character: char) -> bool {
@@ -122,7 +122,7 @@ fn is_allowed_without_quotes(character: char) -> bool {
 }
 
 /// The place of `text.trim()`, if `text` begins at `offset`.
-pub(super) fn trimmed_place(text: &str, offset: usize) -> SourceRange {
+pub(super) fn trimmed_span(text: &str, offset: usize) -> SourceRange {
     let leading_space = text.len() - text.trim_start().len();
     let start = offset + leading_space;
     start..start + text.trim().len()
@@ -216,7 +216,7 @@ fn get_or_create_child<'a>(
     match &mut node.value {
         Value::Table(table) => {
             if table.get(&segment.key).is_none() {
-                table.push(segment.to_entry(Node::table(Table::default(), segment.place.clone())));
+                table.push(segment.to_entry(Node::table(Table::default(), segment.span.clone())));
             }
             Ok(table.get_mut(&segment.key).expect("it exists or was added"))
         }
@@ -225,7 +225,7 @@ fn get_or_create_child<'a>(
             _ => Err(missing_element(
                 key,
                 &segment.key,
-                &segment.place,
+                &segment.span,
                 items.len(),
             )),
         },
@@ -233,8 +233,8 @@ fn get_or_create_child<'a>(
             let kind = scalar.kind();
             let message = format!("cannot set `{}` below {kind}", segment.key);
             let label = format!("`{key}` is {kind}, not a table");
-            Err(Diagnostic::unlabeled(message, segment.place.clone())
-                .with_secondary(node.place.clone(), label))
+            Err(Diagnostic::unlabeled(message, segment.span.clone())
+                .with_secondary(node.span.clone(), label))
         }
     }
 }
@@ -243,7 +243,7 @@ fn get_or_create_child<'a>(
 pub(crate) fn missing_element(
     array_key: &str,
     key: &str,
-    place: &SourceRange,
+    span: &SourceRange,
     length: usize,
 ) -> Diagnostic {
     let message = format!("`{array_key}` has no element `{key}`");
@@ -252,5 +252,5 @@ pub(crate) fn missing_element(
         1 => format!("the only element is `{array_key}.1`"),
         _ => format!("the elements are `{array_key}.1` to `{array_key}.{length}`"),
     };
-    Diagnostic::new_with_help(message, place.clone(), help)
+    Diagnostic::new_with_help(message, span.clone(), help)
 }

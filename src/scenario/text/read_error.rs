@@ -19,7 +19,7 @@ pub(super) struct ReadError(Box<ReadErrorDetails>);
 struct ReadErrorDetails {
     kind: ReadErrorKind,
     /// `None` until the error has passed a deserializer that knows its place.
-    place: Option<SourceRange>,
+    span: Option<SourceRange>,
     /// Whether the error is in the key, not in its value.
     is_in_key: bool,
     /// The path from the root to the wrong node, in reverse: each level appends its step while the
@@ -70,7 +70,7 @@ impl ReadError {
     pub(super) fn new(kind: ReadErrorKind) -> Self {
         Self(Box::new(ReadErrorDetails {
             kind,
-            place: None,
+            span: None,
             is_in_key: false,
             reversed_path: Vec::new(),
         }))
@@ -89,16 +89,16 @@ impl ReadError {
 
     /// Sets the place, unless a more precise one is already set.
     #[cold]
-    pub(super) fn with_default_place(mut self, place: &SourceRange) -> Self {
-        self.0.place.get_or_insert_with(|| place.clone());
+    pub(super) fn with_default_span(mut self, span: &SourceRange) -> Self {
+        self.0.span.get_or_insert_with(|| span.clone());
         self
     }
 
-    /// Marks the key at `place` as wrong.
+    /// Marks the key at `span` as wrong.
     #[cold]
-    pub(super) fn in_key(mut self, place: &SourceRange) -> Self {
+    pub(super) fn in_key(mut self, span: &SourceRange) -> Self {
         self.0.is_in_key = true;
-        self.with_default_place(place)
+        self.with_default_span(span)
     }
 
     /// Records that the error comes from the entry or element at `index`.
@@ -146,7 +146,7 @@ impl ReadError {
     /// Converts the error to a diagnostic. `node` and `parent` are the names that its labels use
     /// for the wrong node and for the table or array around that node.
     pub(super) fn explain(&self, node: &str, parent: &str) -> Diagnostic {
-        let place = self.0.place.clone().unwrap_or(TEXT_START);
+        let span = self.0.span.clone().unwrap_or(TEXT_START);
         let subject = if self.0.is_in_key {
             format!("a key of {parent}")
         } else {
@@ -160,18 +160,18 @@ impl ReadError {
                 } else {
                     suggestion(name, known, "keys")
                 };
-                Diagnostic::new_with_help(format!("unknown key `{name}`"), place, help)
+                Diagnostic::new_with_help(format!("unknown key `{name}`"), span, help)
                     .with_label(format!("not a key of {parent}"))
             }
             ReadErrorKind::UnknownChoice { name, known } => {
                 let help = suggestion(name, known, "choices");
-                Diagnostic::new_with_help(format!("unknown choice `{name}`"), place, help)
+                Diagnostic::new_with_help(format!("unknown choice `{name}`"), span, help)
                     .with_label(format!("not a choice for {node}"))
             }
-            ReadErrorKind::MissingKey(key) => missing_key_error(key, node, place),
+            ReadErrorKind::MissingKey(key) => missing_key_error(key, node, span),
             ReadErrorKind::Mismatch { expected, found } => {
                 let message = format!("expected {expected}, found {found}");
-                let mut diagnostic = Diagnostic::new(message, place, subject);
+                let mut diagnostic = Diagnostic::new(message, span, subject);
                 if expected == "an array" {
                     let help = "write lists in brackets, even with a single value: [ … ]";
                     diagnostic = diagnostic.with_help(help);
@@ -179,23 +179,23 @@ impl ReadError {
                 diagnostic
             }
             ReadErrorKind::NotATable { keys, found } => {
-                Diagnostic::new(format!("expected a table, found {found}"), place, subject)
+                Diagnostic::new(format!("expected a table, found {found}"), span, subject)
                     .with_help(how_to_write_table(keys))
             }
             ReadErrorKind::SeveralChoices { first } => {
-                Diagnostic::new("more than one choice", place, "a second choice")
+                Diagnostic::new("more than one choice", span, "a second choice")
                     .with_secondary(first.clone(), format!("already chosen for {node}"))
             }
             ReadErrorKind::Other(problem) => {
-                Diagnostic::from_problem(problem.clone(), place).with_label(subject)
+                Diagnostic::from_problem(problem.clone(), span).with_label(subject)
             }
         }
     }
 }
 
-fn missing_key_error(key: &str, node: &str, place: SourceRange) -> Diagnostic {
+fn missing_key_error(key: &str, node: &str, span: SourceRange) -> Diagnostic {
     let label = format!("`{key}` is required in {node}");
-    let diagnostic = Diagnostic::new(format!("missing key `{key}`"), place, label);
+    let diagnostic = Diagnostic::new(format!("missing key `{key}`"), span, label);
 
     let help = match key {
         "replication" => "for one replica, write replication.single = {}",

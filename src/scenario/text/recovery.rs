@@ -42,7 +42,7 @@ pub(super) fn deserialize<T: DeserializeOwned>(
         let error = match T::deserialize(NodeDeserializer::new(root, &skipped)) {
             Ok(value) if diagnostics.is_empty() => return Ok(value),
             Ok(_) => break,
-            Err(error) => error.with_default_place(&root.place),
+            Err(error) => error.with_default_span(&root.span),
         };
 
         if !is_consequence(&error, root, &skipped) {
@@ -101,7 +101,7 @@ fn explain(error: &ReadError, root: &Node, root_path: Option<&str>) -> Diagnosti
     if let ReadErrorKind::MissingKey(key) = error.kind()
         && let Some(off) = node_at(root, &path).get(key)
     {
-        diagnostic.primary.place = off.place.clone();
+        diagnostic.primary.span = off.span.clone();
         return diagnostic.with_label("\"off\" removes this key");
     }
     diagnostic

@@ -96,7 +96,7 @@ fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excer
 
     let mut excerpts: Vec<Excerpt> = Vec::new();
     for (label, kind) in labels {
-        let Some(Located { name, text, range }) = sources.locate(&label.place) else {
+        let Some(Located { name, text, range }) = sources.locate(&label.span) else {
             continue;
         };
         let underline = Underline {

@@ -68,15 +68,15 @@ impl SourceMap {
     }
 
     /// Finds the text of a place. Places after the end of a text belong to its end.
-    pub fn locate(&self, place: &SourceRange) -> Option<Located<'_>> {
+    pub fn locate(&self, span: &SourceRange) -> Option<Located<'_>> {
         let started_count = self
             .sources
-            .partition_point(|source| source.start <= place.start);
+            .partition_point(|source| source.start <= span.start);
         let source = self.sources[..started_count].last()?;
 
         let text = &*source.text;
-        let start = text.floor_char_boundary(place.start - source.start);
-        let end = text.floor_char_boundary(place.end.saturating_sub(source.start));
+        let start = text.floor_char_boundary(span.start - source.start);
+        let end = text.floor_char_boundary(span.end.saturating_sub(source.start));
         Some(Located {
             name: &source.name,
             text,
@@ -161,10 +161,9 @@ fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> LoadError {
 
     // The text that is shown has a replacement character instead of the byte.
     let shown = String::from_utf8_lossy(bytes);
-    let place = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
+    let span = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
 
-    let error =
-        Diagnostic::new(message, place, "invalid UTF-8").with_help("save the file as UTF-8");
+    let error = Diagnostic::new(message, span, "invalid UTF-8").with_help("save the file as UTF-8");
     LoadError::in_text(name, &shown, error)
 }
 
@@ -175,16 +174,16 @@ pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     }
 
     for (offset, character) in text.char_indices() {
-        let place = offset..offset + character.len_utf8();
-        if character == '\r' && !text[place.end..].starts_with('\n') {
+        let span = offset..offset + character.len_utf8();
+        if character == '\r' && !text[span.end..].starts_with('\n') {
             return Err(Diagnostic::new_with_help(
                 "carriage return without line feed",
-                place,
+                span,
                 "save the file with LF or CR LF line ends",
             ));
         }
         if is_forbidden(character) {
-            return Err(forbidden_character_error(character, place));
+            return Err(forbidden_character_error(character, span));
         }
     }
     Ok(())
@@ -197,8 +196,8 @@ pub(super) fn is_forbidden(character: char) -> bool {
 }
 
 /// The error for a character that [`is_forbidden`].
-pub(super) fn forbidden_character_error(character: char, place: SourceRange) -> Diagnostic {
+pub(super) fn forbidden_character_error(character: char, span: SourceRange) -> Diagnostic {
     let code = u32::from(character);
     let message = format!("control character U+{code:04X} in the text");
-    Diagnostic::new(message, place, "remove it")
+    Diagnostic::new(message, span, "remove it")
 }

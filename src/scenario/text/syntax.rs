@@ -42,10 +42,10 @@ impl TreeBuilder {
     fn convert_table(&mut self, parsed: DeTable<'_>) -> Table {
         let mut table = Table::default();
         for (key, value) in parsed {
-            let key_place = key.span();
+            let key_span = key.span();
             table.push(Entry {
-                key: self.convert_string(key.into_inner(), &key_place),
-                key_place,
+                key: self.convert_string(key.into_inner(), &key_span),
+                key_span,
                 node: self.convert_node(value),
             });
         }
@@ -53,11 +53,11 @@ impl TreeBuilder {
     }
 
     fn convert_node(&mut self, parsed: Spanned<DeValue<'_>>) -> Node {
-        let place = parsed.span();
+        let span = parsed.span();
         let value = match parsed.into_inner() {
-            DeValue::String(text) => Value::String(self.convert_string(text, &place)),
-            DeValue::Integer(number) => Value::Integer(self.convert_integer(&number, &place)),
-            DeValue::Float(number) => Value::Float(self.convert_float(&number, &place)),
+            DeValue::String(text) => Value::String(self.convert_string(text, &span)),
+            DeValue::Integer(number) => Value::Integer(self.convert_integer(&number, &span)),
+            DeValue::Float(number) => Value::Float(self.convert_float(&number, &span)),
             DeValue::Boolean(flag) => Value::Boolean(flag),
             DeValue::Datetime(date) => Value::Datetime(date),
             DeValue::Array(items) => Value::Array(
@@ -68,36 +68,36 @@ impl TreeBuilder {
             ),
             DeValue::Table(table) => Value::Table(self.convert_table(table)),
         };
-        Node { place, value }
+        Node { span, value }
     }
 
-    fn convert_string(&mut self, text: DeString<'_>, place: &SourceRange) -> String {
+    fn convert_string(&mut self, text: DeString<'_>, span: &SourceRange) -> String {
         // Escapes such as `\u0000` can produce characters that the text itself may not contain.
         if let Some(character) = text.chars().find(|&character| is_forbidden(character)) {
-            let error = forbidden_character_error(character, place.clone());
+            let error = forbidden_character_error(character, span.clone());
             self.errors.push(error);
         }
         text.into_owned()
     }
 
-    fn convert_integer(&mut self, digits: &DeInteger<'_>, place: &SourceRange) -> i64 {
+    fn convert_integer(&mut self, digits: &DeInteger<'_>, span: &SourceRange) -> i64 {
         if let Ok(number) = i64::from_str_radix(digits.as_str(), digits.radix()) {
             return number;
         }
 
         let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-        let error = Diagnostic::new_with_help("the integer is too large", place.clone(), help);
+        let error = Diagnostic::new_with_help("the integer is too large", span.clone(), help);
         self.errors.push(error);
         0
     }
 
-    fn convert_float(&mut self, digits: &DeFloat<'_>, place: &SourceRange) -> f64 {
+    fn convert_float(&mut self, digits: &DeFloat<'_>, span: &SourceRange) -> f64 {
         let number = digits.as_str().parse().unwrap_or(f64::INFINITY);
 
         let has_overflowed = number.is_infinite() && !digits.as_str().contains("inf");
         if has_overflowed {
             let help = format!("the largest number is {:e}", f64::MAX);
-            let error = Diagnostic::new_with_help("the number is too large", place.clone(), help);
+            let error = Diagnostic::new_with_help("the number is too large", span.clone(), help);
             self.errors.push(error);
         }
         number

@@ -18,10 +18,10 @@ pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> 
     let mut diagnostics = Vec::new();
     for error in one_error_per_line(text, errors).iter().take(ERROR_LIMIT) {
         if error.problem == "duplicate key" {
-            let message = format!("duplicate key `{}`", &text[error.place.clone()]);
+            let message = format!("duplicate key `{}`", &text[error.span.clone()]);
             diagnostics.push(Diagnostic::new(
                 message,
-                error.place.clone(),
+                error.span.clone(),
                 "repeated here",
             ));
             continue;
@@ -75,7 +75,7 @@ struct SyntaxError<'a> {
     /// The tokens that would be valid, separated by commas.
     expected: Option<&'a str>,
     is_too_deep: bool,
-    place: SourceRange,
+    span: SourceRange,
     /// The number of the line in which the place starts.
     line: usize,
 }
@@ -89,7 +89,7 @@ impl<'a> SyntaxError<'a> {
         };
 
         // The place is used to slice the text, which must not panic.
-        let place = match error.span() {
+        let span = match error.span() {
             Some(span) if text.is_char_boundary(span.start) && text.is_char_boundary(span.end) => {
                 span
             }
@@ -100,8 +100,8 @@ impl<'a> SyntaxError<'a> {
             problem,
             expected,
             is_too_deep: is_too_deep(error),
-            line: line_number(text, place.start),
-            place,
+            line: line_number(text, span.start),
+            span,
         }
     }
 
@@ -125,9 +125,9 @@ impl<'a> SyntaxError<'a> {
     }
 
     fn explain(&self, text: &str) -> Diagnostic {
-        let place = self.place.clone();
+        let span = self.span.clone();
         if self.is_too_deep {
-            return Diagnostic::unlabeled("nested too deeply", place);
+            return Diagnostic::unlabeled("nested too deeply", span);
         }
 
         // The parser guesses from the first letter what an unquoted word was meant to be.
@@ -135,22 +135,22 @@ impl<'a> SyntaxError<'a> {
             self.problem,
             "string values must be quoted" | "invalid boolean" | "invalid float"
         ) {
-            return unquoted_value_error(text, place);
+            return unquoted_value_error(text, span);
         }
 
         if let Some(quote) = self.missing_quote() {
-            return Diagnostic::new("unclosed string", place, format!("expected {quote}"));
+            return Diagnostic::new("unclosed string", span, format!("expected {quote}"));
         }
         if let Some(expected) = self.expected {
             let label = format!("expected {}", with_final_or(expected));
-            return Diagnostic::new(self.problem, place, label);
+            return Diagnostic::new(self.problem, span, label);
         }
         if let Some(kind) = extended_type(self.problem) {
-            let key = &text[place.clone()];
+            let key = &text[span.clone()];
             let message = format!("`{key}` is already set to a value of type {kind}");
-            return Diagnostic::new(message, place, "a value of this type cannot contain keys");
+            return Diagnostic::new(message, span, "a value of this type cannot contain keys");
         }
-        Diagnostic::unlabeled(self.problem, place)
+        Diagnostic::unlabeled(self.problem, span)
     }
 }
 
@@ -170,14 +170,14 @@ fn with_final_or(list: &str) -> String {
 }
 
 /// The error for a value without quotes, such as `60s`, or for a missing value.
-fn unquoted_value_error(text: &str, place: SourceRange) -> Diagnostic {
+fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
     const LABEL: &str = "expected a number, `true`, `false` or a quoted string";
     const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
 
-    let word = whole_word(text, &place);
+    let word = whole_word(text, &span);
     let value = text[word.clone()].trim();
     if value.is_empty() {
-        return Diagnostic::new("missing value", place, LABEL);
+        return Diagnostic::new("missing value", span, LABEL);
     }
 
     let message = format!("the value `{value}` needs quotes");
@@ -187,9 +187,9 @@ fn unquoted_value_error(text: &str, place: SourceRange) -> Diagnostic {
 
 /// Extends a place in both directions to the next delimiter: the parser may mark only a part of a
 /// value.
-fn whole_word(text: &str, place: &SourceRange) -> SourceRange {
-    let before = text[..place.start].trim_end_matches(is_in_word);
-    let after = text[place.end..].trim_start_matches(is_in_word);
+fn whole_word(text: &str, span: &SourceRange) -> SourceRange {
+    let before = text[..span.start].trim_end_matches(is_in_word);
+    let after = text[span.end..].trim_start_matches(is_in_word);
     before.len()..text.len() - after.len()
 }
 

@@ -13,15 +13,15 @@ const OFF: &str = "off";
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
     /// Where the value is written. The place of a table is its header, or the whole inline table.
-    pub place: SourceRange,
+    pub span: SourceRange,
     /// What is written there.
     pub value: Value,
 }
 
 impl Node {
-    pub(crate) fn table(table: Table, place: SourceRange) -> Node {
+    pub(crate) fn table(table: Table, span: SourceRange) -> Node {
         Node {
-            place,
+            span,
             value: Value::Table(table),
         }
     }
@@ -98,21 +98,21 @@ impl Node {
     }
 
     /// The places of this value, and of all keys and values in it.
-    pub(crate) fn places(&self) -> Vec<&SourceRange> {
-        let mut places = vec![&self.place];
+    pub(crate) fn spans(&self) -> Vec<&SourceRange> {
+        let mut spans = vec![&self.span];
         for item in self.as_array().into_iter().flatten() {
-            places.extend(item.places());
+            spans.extend(item.spans());
         }
         for entry in self.as_table().into_iter().flatten() {
-            places.push(&entry.key_place);
-            places.extend(entry.node.places());
+            spans.push(&entry.key_span);
+            spans.extend(entry.node.spans());
         }
-        places
+        spans
     }
 
     /// Moves all places in this subtree by `offset`.
     pub(super) fn shift(&mut self, offset: usize) {
-        shift(&mut self.place, offset);
+        shift(&mut self.span, offset);
         match &mut self.value {
             Value::Array(items) => {
                 for item in items {
@@ -121,7 +121,7 @@ impl Node {
             }
             Value::Table(table) => {
                 for entry in &mut table.entries {
-                    shift(&mut entry.key_place, offset);
+                    shift(&mut entry.key_span, offset);
                     entry.node.shift(offset);
                 }
             }
@@ -270,7 +270,7 @@ pub struct Entry {
     /// The key, without quotes and escapes.
     pub key: String,
     /// Where the key is written.
-    pub(crate) key_place: SourceRange,
+    pub(crate) key_span: SourceRange,
     /// The value, with its own place.
     pub node: Node,
 }
@@ -280,7 +280,7 @@ impl Entry {
     pub(crate) fn new(key: impl Into<String>, node: Node) -> Entry {
         Entry {
             key: key.into(),
-            key_place: node.place.clone(),
+            key_span: node.span.clone(),
             node,
         }
     }

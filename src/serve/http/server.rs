@@ -11,7 +11,7 @@ use edgelag_cli::Hosts;
 use super::rejection::Rejection;
 use super::request::{Query, header_text};
 use crate::analysis::Analyst;
-use crate::scenario::{Place, ServedScenario, central_place, find_location};
+use crate::scenario::{EntryPoint, ServedScenario, central_entry_point, find_location};
 use crate::store::{MemoryLimit, Sessions, StoreClient};
 
 const LOCATION: HeaderName = HeaderName::from_static("el-location");
@@ -47,11 +47,11 @@ impl Server {
     }
 
     /// Where a request enters: by its headers, or else at the location of its port.
-    pub(crate) fn place<B>(
+    pub(crate) fn entry_point<B>(
         &self,
         request: &Request<B>,
         port_location: Option<LocationIx>,
-    ) -> Result<Place, Rejection> {
+    ) -> Result<EntryPoint, Rejection> {
         let location = if let Some(name) = header_text(request, LOCATION) {
             find_location(&self.scenario.case, name)?
         } else if let Some(location) = port_location {
@@ -62,17 +62,20 @@ impl Server {
             ));
         };
 
-        let central = self.central_place(header_text(request, NAMESPACE))?;
-        Ok(Place {
+        let central = self.central_entry_point(header_text(request, NAMESPACE))?;
+        Ok(EntryPoint {
             location,
             ..central
         })
     }
 
     /// The first replica of a namespace.
-    pub(crate) fn central_place(&self, namespace: Option<&str>) -> Result<Place, Rejection> {
+    pub(crate) fn central_entry_point(
+        &self,
+        namespace: Option<&str>,
+    ) -> Result<EntryPoint, Rejection> {
         check_name(namespace.unwrap_or_default())?;
-        Ok(central_place(&self.scenario.case, namespace)?)
+        Ok(central_entry_point(&self.scenario.case, namespace)?)
     }
 }
 

@@ -2,7 +2,7 @@
 //! outside the simulation.
 
 mod check;
-mod places;
+mod entry_points;
 mod settings;
 
 use indexmap::IndexSet;
@@ -14,7 +14,7 @@ use edgelag_model::case::Case;
 use edgelag_scenario::{Scenario, Setting, load};
 
 use crate::args::ServeArgs;
-pub(crate) use places::{Place, UnknownName, central_place, find_location};
+pub(crate) use entry_points::{EntryPoint, UnknownName, central_entry_point, find_location};
 pub(crate) use settings::{OUTSIDE, clients_with};
 
 /// The scenario that all sessions of a server simulate.
@@ -87,7 +87,7 @@ fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
     }
     names
         .iter()
-        .filter_map(|name| places::location_named(served, name))
+        .filter_map(|name| entry_points::location_named(served, name))
         .collect()
 }
 

@@ -13,7 +13,7 @@ use super::log::LogEntry;
 use super::recording::Recording;
 use super::values::{Content, NewValue};
 use crate::clock::Pace;
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 
 /// An operation on a key.
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ pub(crate) struct Completed {
 /// Which keys to list.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct ListQuery {
-    pub(crate) place: Place,
+    pub(crate) entry_point: EntryPoint,
     /// Whether the location may answer with a page that it has kept.
     pub(crate) uses_cache: bool,
     pub(crate) prefix: String,
@@ -103,9 +103,9 @@ impl<T> Reply<T> {
         self.0.is_closed()
     }
 
-    pub(super) fn send(self, answer: Result<T, StoreError>) {
+    pub(super) fn send(self, response: Result<T, StoreError>) {
         // A client that has left needs no answer.
-        let _ = self.0.send(answer);
+        let _ = self.0.send(response);
     }
 
     /// Sends the result of `work`, which is skipped if the client has left.
@@ -119,13 +119,13 @@ impl<T> Reply<T> {
 /// A call of a method of [`StoreClient`].
 #[derive(Debug)]
 pub(super) enum StoreRequest {
-    Operate(Place, Vec<Operation>, Reply<Vec<Completed>>),
+    Operate(EntryPoint, Vec<Operation>, Reply<Vec<Completed>>),
     List(ListQuery, Reply<Page>),
     Advance(Duration, Reply<ClockState>),
     SetPace(Pace, Reply<ClockState>),
     Log(u64, Reply<Vec<LogEntry>>),
     StaleRead(u64, Reply<StaleRead>),
-    Map(Place, String, Reply<Vec<MapEntry>>),
+    Map(EntryPoint, String, Reply<Vec<MapEntry>>),
 }
 
 /// The way to a session. Dropping the future of a method abandons its request.
@@ -142,10 +142,10 @@ impl StoreClient {
     /// Begins operations together, and waits until all have ended.
     pub(crate) async fn operate(
         &self,
-        place: Place,
+        entry_point: EntryPoint,
         operations: Vec<Operation>,
     ) -> Result<Vec<Completed>, StoreError> {
-        self.ask(|reply| StoreRequest::Operate(place, operations, reply))
+        self.ask(|reply| StoreRequest::Operate(entry_point, operations, reply))
             .await
     }
 
@@ -173,8 +173,13 @@ impl StoreClient {
     }
 
     /// What each location would return for a key now.
-    pub(crate) async fn map(&self, place: Place, key: String) -> Result<Vec<MapEntry>, StoreError> {
-        self.ask(|reply| StoreRequest::Map(place, key, reply)).await
+    pub(crate) async fn map(
+        &self,
+        entry_point: EntryPoint,
+        key: String,
+    ) -> Result<Vec<MapEntry>, StoreError> {
+        self.ask(|reply| StoreRequest::Map(entry_point, key, reply))
+            .await
     }
 
     async fn ask<T>(

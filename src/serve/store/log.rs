@@ -38,12 +38,12 @@ pub(crate) struct LogEntry {
     pub(crate) version: u32,
     /// The judgment of a successful get.
     #[serde(flatten)]
-    pub(crate) judgment: Option<Judgment>,
+    pub(crate) freshness: Option<Freshness>,
 }
 
 /// What a get returned, compared with the writes that had committed when it began.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Judgment {
+pub(crate) struct Freshness {
     /// Whether it returned a value.
     pub(crate) found: bool,
     /// The newest committed version.
@@ -61,7 +61,7 @@ pub(crate) struct Judgment {
 impl LogEntry {
     /// The cause, if this is a stale read.
     pub(crate) fn cause(&self) -> Option<&str> {
-        self.judgment.as_ref()?.cause.as_deref()
+        self.freshness.as_ref()?.cause.as_deref()
     }
 }
 

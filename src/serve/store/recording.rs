@@ -13,7 +13,7 @@ use edgelag_scenario::Scenario;
 use edgelag_sim::OutsideOperation;
 
 use super::resources::MemoryLimit;
-use crate::scenario::{Files, Place, ServedScenario, clients_with};
+use crate::scenario::{EntryPoint, Files, ServedScenario, clients_with};
 
 /// Keys of `[client.NAME]` that a trace replaces.
 const TRAFFIC: [&str; 9] = [
@@ -175,19 +175,22 @@ impl<'s> Recorder<'s> {
 
     /// Gives the number of a key a name in traces, unless it has one. A number keeps it if another
     /// key gets the number.
-    pub(super) fn name(&mut self, place: &Place, key: &str, number: KeyId) {
-        if self.key_names.contains_key(&(place.namespace, number)) {
+    pub(super) fn name(&mut self, entry_point: &EntryPoint, key: &str, number: KeyId) {
+        if self
+            .key_names
+            .contains_key(&(entry_point.namespace, number))
+        {
             return;
         }
 
         let mut name = escape(key);
-        if place.name != self.scenario.case.namespaces[place.namespace].name {
-            name = format!("{}/{name}", escape(&place.name));
+        if entry_point.name != self.scenario.case.namespaces[entry_point.namespace].name {
+            name = format!("{}/{name}", escape(&entry_point.name));
         }
         if !self.used_names.insert(name.clone()) {
             name = format!("{name}@{}", number.0);
         }
-        self.key_names.insert((place.namespace, number), name);
+        self.key_names.insert((entry_point.namespace, number), name);
     }
 
     /// Adds operations in order of time, with those of simulated clients.

@@ -11,7 +11,7 @@ use edgelag_model::case::Namespace;
 
 use super::error::StoreError;
 use super::resources::{Quota, Reservation};
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 
 /// Messages are assumed to arrive within this time, or never.
 const IN_TRANSIT: Duration = Duration::from_nanos(60_000_000_000);
@@ -65,9 +65,9 @@ pub(super) struct KeyName {
 }
 
 impl KeyName {
-    pub(super) fn new(place: &Place, key: &str) -> KeyName {
+    pub(super) fn new(entry_point: &EntryPoint, key: &str) -> KeyName {
         KeyName {
-            namespace: place.name.clone(),
+            namespace: entry_point.name.clone(),
             key: key.to_owned(),
         }
     }
@@ -257,18 +257,18 @@ impl Values {
     /// The keys with a prefix after the key `after`, in order of their names.
     pub(super) fn list<'v>(
         &'v self,
-        place: &'v Place,
+        entry_point: &'v EntryPoint,
         prefix: &'v str,
         after: Option<&str>,
     ) -> impl Iterator<Item = (&'v String, KeyId)> {
         let start = match after {
-            Some(after) if after >= prefix => Bound::Excluded(KeyName::new(place, after)),
-            _ => Bound::Included(KeyName::new(place, prefix)),
+            Some(after) if after >= prefix => Bound::Excluded(KeyName::new(entry_point, after)),
+            _ => Bound::Included(KeyName::new(entry_point, prefix)),
         };
         self.numbers
             .range((start, Bound::Unbounded))
             .take_while(move |(name, _)| {
-                name.namespace == place.name && name.key.starts_with(prefix)
+                name.namespace == entry_point.name && name.key.starts_with(prefix)
             })
             .map(|(name, &number)| (&name.key, number))
     }

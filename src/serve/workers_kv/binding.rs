@@ -28,8 +28,8 @@ pub(crate) async fn respond(
     port_location: Option<LocationIx>,
 ) -> Result<Response, Rejection> {
     let request = miniflare::original(request)?;
-    let place = server.place(&request, port_location)?;
-    let namespace = KvNamespace::new(server, place, server.store(&request)?);
+    let entry_point = server.entry_point(&request, port_location)?;
+    let namespace = KvNamespace::new(server, entry_point, server.store(&request)?);
 
     let query = Query::new(request.uri())?;
     let path = segments(request.uri())?;
@@ -97,7 +97,7 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 /// Adds what the simulation knows about an operation.
 fn with_verdict(mut response: Response, operation: &Completed) -> Response {
     let entry = &operation.entry;
-    if entry.judgment.is_some() {
+    if entry.freshness.is_some() {
         // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.
         let mut status = if operation.is_hit { "HIT" } else { "MISS" }.to_owned();
         if let Some(cause) = entry.cause() {

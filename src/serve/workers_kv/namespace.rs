@@ -14,7 +14,7 @@ use crate::clock::unix_seconds;
 use crate::http::rejection::Rejection;
 use crate::http::request::Query;
 use crate::http::server::Server;
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 use crate::store::{
     Action, Completed, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
 };
@@ -22,7 +22,7 @@ use crate::store::{
 /// A namespace of a session, as clients at one location see it.
 pub(super) struct KvNamespace {
     store: StoreClient,
-    place: Place,
+    entry_point: EntryPoint,
     limits: Limits,
     pub(super) memory: MemoryLimit,
 }
@@ -82,13 +82,13 @@ pub(super) struct KeyInfo {
 }
 
 impl KvNamespace {
-    pub(super) fn new(server: &Server, place: Place, store: StoreClient) -> KvNamespace {
-        let system = server.scenario.case.namespaces[place.namespace]
+    pub(super) fn new(server: &Server, entry_point: EntryPoint, store: StoreClient) -> KvNamespace {
+        let system = server.scenario.case.namespaces[entry_point.namespace]
             .limits
             .as_ref();
         KvNamespace {
             store,
-            place,
+            entry_point,
             limits: Limits::new(system),
             memory: server.memory,
         }
@@ -166,7 +166,7 @@ impl KvNamespace {
         limits::check_page_size(limit_name, limit)?;
 
         let list_query = ListQuery {
-            place: self.place.clone(),
+            entry_point: self.entry_point.clone(),
             // A change can take up to 60 s to appear in the list of a Worker
             // (developers.cloudflare.com/kv/api/list-keys, stored 2025).
             uses_cache: caller == Caller::Worker,
@@ -200,7 +200,10 @@ impl KvNamespace {
         &self,
         operations: Vec<Operation>,
     ) -> Result<Vec<Completed>, Rejection> {
-        Ok(self.store.operate(self.place.clone(), operations).await?)
+        Ok(self
+            .store
+            .operate(self.entry_point.clone(), operations)
+            .await?)
     }
 
     async fn execute_one(&self, operation: Operation) -> Result<Completed, Rejection> {

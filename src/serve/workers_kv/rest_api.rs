@@ -63,8 +63,8 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
         return list_namespaces(server, &Query::new(request.uri())?);
     };
 
-    let place = server.central_place(Some(name))?;
-    let namespace = &KvNamespace::new(server, place, server.store(&request)?);
+    let entry_point = server.central_entry_point(Some(name))?;
+    let namespace = &KvNamespace::new(server, entry_point, server.store(&request)?);
     match (method, rest) {
         (Method::GET, ["values", key]) => Ok(ok(get(namespace, key).await?.bytes.clone())),
         (Method::GET, ["metadata", key]) => {
@@ -104,7 +104,7 @@ async fn create_namespace(server: &Server, body: Incoming) -> Result<Response, R
     }
 
     let NewNamespace { title } = body::read_json(body, BULK_BYTES, server.memory).await?;
-    server.central_place(Some(&title))?;
+    server.central_entry_point(Some(&title))?;
     Ok(success(&describe_namespace(&title)))
 }
 

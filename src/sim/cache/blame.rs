@@ -10,7 +10,7 @@ use edgelag_model::cache::{Demand, KeptBy, Snapshot, Tier};
 
 use super::CacheHandler;
 use crate::event::CacheId;
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::requests::Request;
 
 /// An entry with which a cache answers a request.
@@ -19,7 +19,7 @@ struct ServedEntry {
     cache: CacheId,
     key: KeyId,
     snapshot: Snapshot,
-    source: AnswerSource,
+    source: ResponseSource,
 }
 
 impl CacheHandler<'_, '_> {
@@ -30,7 +30,7 @@ impl CacheHandler<'_, '_> {
         cache: CacheId,
         key: KeyId,
         snapshot: Snapshot,
-        source: AnswerSource,
+        source: ResponseSource,
     ) -> Snapshot {
         // If the only cache always gets fresh values, the source of the response shows the cause.
         if self.tiers.only_cache_is_to_blame {
@@ -56,7 +56,7 @@ impl CacheHandler<'_, '_> {
             response.relayed_at = now;
         }
         if cache.tier == Tier::Upper {
-            response.past_ttl = source != AnswerSource::Hit;
+            response.past_ttl = source != ResponseSource::Hit;
         }
         response
     }
@@ -94,8 +94,8 @@ impl CacheHandler<'_, '_> {
         }
 
         Some(match source {
-            AnswerSource::Revalidating => KeptBy::Revalidating,
-            AnswerSource::StaleIfError => KeptBy::StaleIfError,
+            ResponseSource::Revalidating => KeptBy::Revalidating,
+            ResponseSource::StaleIfError => KeptBy::StaleIfError,
             _ => KeptBy::Fresh(cache.tier),
         })
     }

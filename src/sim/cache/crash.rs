@@ -7,7 +7,7 @@ use edgelag_model::case::CacheGroup;
 use super::CacheHandler;
 use super::tiers::{KeyOrder, served_location};
 use crate::event::Waiter;
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::server::station::CacheJob;
 
 impl CacheHandler<'_, '_> {
@@ -78,7 +78,7 @@ impl CacheHandler<'_, '_> {
             Waiter::Fetch(front) => self.await_timeout(front),
             Waiter::Read(_) | Waiter::Probe(_) => {
                 let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
-                self.respond(waiter, failure, AnswerSource::Fetched);
+                self.respond(waiter, failure, ResponseSource::Fetched);
             }
         }
     }

@@ -183,7 +183,7 @@ impl CacheHandler<'_, '_> {
         let stream = self
             .context
             .trial
-            .answer_purpose(Purpose::UpperDown, Leg::Response, ends.from, ends.to)
+            .response_purpose(Purpose::UpperDown, Leg::Response, ends.from, ends.to)
             .of(subject.rng_stream);
 
         let mut sent = self
@@ -204,7 +204,7 @@ impl CacheHandler<'_, '_> {
             .note_sent(subject, ends, delay, Payload::FromUpper(snapshot.version));
         self.deliver(
             delay,
-            priority::unless_probe(priority::READ_ANSWER, subject.is_probe),
+            priority::unless_probe(priority::READ_RESPONSE, subject.is_probe),
             CacheEvent::FromUpperTier(id),
         );
     }
@@ -215,7 +215,7 @@ impl CacheHandler<'_, '_> {
         let deadline = fetch.started + self.tiers.spec.timeout.unwrap_or_default();
         self.schedule(
             deadline,
-            priority::unless_probe(priority::READ_ANSWER, fetch.lookup.is_probe),
+            priority::unless_probe(priority::READ_RESPONSE, fetch.lookup.is_probe),
             CacheEvent::FromUpperTier(id),
         );
     }

@@ -10,7 +10,7 @@ use edgelag_model::station::ServiceKind;
 use super::{CacheHandler, Fetch, FetchCause};
 use crate::effect::{Effect, FetchDelivery};
 use crate::event::{CacheEvent, CacheId, FetchId, Waiter};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::priority;
 use crate::server::station::{CacheJob, Task};
 use crate::trace::{RequestTrace, StepKind};
@@ -33,7 +33,7 @@ impl CacheHandler<'_, '_> {
         let task = Task {
             work: ServiceKind::Fill,
             rng_stream: Purpose::Service.nth(fetch.lookup.rng_stream, label),
-            priority: priority::READ_ANSWER,
+            priority: priority::READ_RESPONSE,
             copies: Copies {
                 namespace: cache.namespace,
                 key: fetch.lookup.key,
@@ -163,7 +163,7 @@ impl CacheHandler<'_, '_> {
                 tier: fetch.cache.tier,
             });
 
-        let source = AnswerSource::StaleIfError;
+        let source = ResponseSource::StaleIfError;
         let snapshot = self.response_from_entry(fetch.cache, subject.key, expired, source);
         for waiter in fetch.waiters() {
             self.pass_on(fetch.cache, waiter, snapshot, source);
@@ -215,7 +215,7 @@ impl CacheHandler<'_, '_> {
         cache: CacheId,
         waiter: Waiter,
         snapshot: Snapshot,
-        source: AnswerSource,
+        source: ResponseSource,
     ) {
         if let Waiter::Fetch(front) = waiter {
             self.effects.emit(Effect::Relay(cache, front, snapshot));
@@ -266,10 +266,10 @@ impl CacheHandler<'_, '_> {
     }
 }
 
-fn source_for(fetch: &Fetch, waiter: Waiter) -> AnswerSource {
+fn source_for(fetch: &Fetch, waiter: Waiter) -> ResponseSource {
     if fetch.initiator() == Some(waiter) {
-        AnswerSource::Fetched
+        ResponseSource::Fetched
     } else {
-        AnswerSource::Coalesced
+        ResponseSource::Coalesced
     }
 }

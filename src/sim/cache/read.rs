@@ -8,7 +8,7 @@ use super::{CacheHandler, FetchCause, Lookup};
 use crate::counters::TierOutcome;
 use crate::effect::{Effect, ReplicaRead};
 use crate::event::{CacheId, FetchId, OpId, Waiter};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::priority;
 use crate::server::station::{CacheJob, Job, Submission, Task};
 use crate::trace::{RequestTrace, StepKind};
@@ -188,7 +188,7 @@ impl CacheHandler<'_, '_> {
         cache: CacheId,
         waiter: Waiter,
         snapshot: Snapshot,
-        source: AnswerSource,
+        source: ResponseSource,
     ) {
         if !self.needs_server(cache) {
             self.respond(waiter, snapshot, source);
@@ -253,7 +253,7 @@ impl CacheHandler<'_, '_> {
     }
 
     #[inline]
-    pub(super) fn respond(&mut self, waiter: Waiter, snapshot: Snapshot, source: AnswerSource) {
+    pub(super) fn respond(&mut self, waiter: Waiter, snapshot: Snapshot, source: ResponseSource) {
         match waiter {
             Waiter::Read(op) => self.effects.emit(Effect::Respond(op, snapshot, source)),
             Waiter::Fetch(front) => self.respond_to_fetch(front, snapshot),

@@ -8,7 +8,7 @@ use super::CacheHandler;
 use super::tiers::Tiers;
 use crate::effect::Effect;
 use crate::event::{CacheEvent, CacheId, OpId};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::priority;
 use crate::requests::{Operation, WriteThrough, later_sub_cache};
 use crate::trial::Part;
@@ -25,7 +25,7 @@ impl CacheHandler<'_, '_> {
             self.pass_tier(write, Tier::Local, Purpose::WriteThrough.of(draw), snapshot);
         }
         self.effects
-            .emit(Effect::Respond(op, snapshot, AnswerSource::Fetched));
+            .emit(Effect::Respond(op, snapshot, ResponseSource::Fetched));
     }
 
     /// `draw` decides whether the writer's cache of this tier stores the value.

@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::event::{ClientEvent, OpId};
 use crate::faults::Dropped;
 use crate::message::{Endpoints, Subject};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::requests::Operation;
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
@@ -28,7 +28,7 @@ impl ClientHandler<'_, '_> {
             self.clients.fail_over(self.context, operation, failover);
         } else {
             let failure = Snapshot::failed(Failure::Unavailable, self.context.now());
-            self.respond(op, failure, AnswerSource::Fetched);
+            self.respond(op, failure, ResponseSource::Fetched);
         }
     }
 }
@@ -46,7 +46,7 @@ impl Clients {
         let ends = Endpoints::new(home, failover.to);
         let Ok(delay) = send_between(context, &operation, Leg::Request, ends, Purpose::Elsewhere)
         else {
-            self.lose_answer(context, operation);
+            self.lose_response(context, operation);
             return;
         };
 

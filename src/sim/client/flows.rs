@@ -8,7 +8,7 @@ use rand::RngExt;
 
 use edgelag_base::{Duration, FlowIx, Version};
 use edgelag_model::cache::VersionName;
-use edgelag_model::case::{Break, Flow, FlowStep};
+use edgelag_model::case::{Flow, FlowFailure, FlowStep};
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
@@ -237,18 +237,18 @@ impl ClientHandler<'_, '_> {
 
         if first_failure.is_some() {
             if !self.repeat_step(id) {
-                self.end_flow(id, Some(Break::Error));
+                self.end_flow(id, Some(FlowFailure::Error));
             }
             return;
         }
         parts.sort_unstable_by_key(|part| part.nth);
-        self.judge_step(id, &parts);
+        self.check_step(id, &parts);
     }
 
     /// Continues a flow whose step was answered, repeats the step, or lets the flow break.
-    fn judge_step(&mut self, id: FlowId, parts: &[EndedPart]) {
+    fn check_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, step) = self.spec_of(id);
-        let findings = self.compare_answers(id, parts);
+        let findings = self.compare_responses(id, parts);
         let index = self.clients.flows.running[id].step();
 
         // Waiting does not bring back a version that is gone.
@@ -266,21 +266,21 @@ impl ClientHandler<'_, '_> {
         }
 
         if is_gone {
-            self.end_flow(id, Some(Break::TooNew));
+            self.end_flow(id, Some(FlowFailure::TooNew));
         } else if !findings.is_too_old {
             self.take_next_step(id, parts);
         } else {
             let cause = if flow.requires_own_write(index) {
-                Break::ReadYourWrites
+                FlowFailure::ReadYourWrites
             } else {
-                Break::TooOld
+                FlowFailure::TooOld
             };
             self.end_flow(id, Some(cause));
         }
     }
 
     /// Compares each answer with what the flow requires.
-    fn compare_answers(&self, id: FlowId, parts: &[EndedPart]) -> Findings {
+    fn compare_responses(&self, id: FlowId, parts: &[EndedPart]) -> Findings {
         let (_, step) = self.spec_of(id);
         let mut findings = Findings::default();
         let Some(requirement) = step.requirement else {
@@ -293,7 +293,7 @@ impl ClientHandler<'_, '_> {
                 continue;
             };
 
-            let found = self.checker().compare_answer(response, wanted);
+            let found = self.checker().compare_response(response, wanted);
             if found == Found::Older {
                 findings.is_too_old = true;
             } else if found == Found::Newer && requirement.keep.is_some() {
@@ -386,31 +386,31 @@ impl ClientHandler<'_, '_> {
     }
 
     /// Counts a flow that is intact or has broken, and lets a client in a closed loop continue.
-    fn end_flow(&mut self, id: FlowId, broken: Option<Break>) {
+    fn end_flow(&mut self, id: FlowId, failed: Option<FlowFailure>) {
         let ended = self.clients.flows.running.remove(id);
 
         let is_measured = ended.weight > 0;
-        let measured_break = if is_measured { broken } else { None };
+        let measured_failure = if is_measured { failed } else { None };
         if let Some(log) = &mut self.clients.flows.log {
             let checker = FlowChecker {
                 case: self.context.trial.case,
                 groups: self.groups,
                 changes: &self.clients.flows.changes,
             };
-            log.end(checker, &ended, measured_break);
+            log.end(checker, &ended, measured_failure);
         }
 
         if is_measured {
             let tally = &mut self.clients.flows.tallies[ended.flow];
             tally.fallbacks += u64::from(ended.has_fallen_back) * ended.weight;
-            if let Some(cause) = broken {
-                tally.count_broken(ended.entered_at, ended.step(), cause, ended.weight);
+            if let Some(cause) = failed {
+                tally.count_failed(ended.entered_at, ended.step(), cause, ended.weight);
             } else {
                 let time = self.context.now().since(ended.began);
                 tally.count_intact(ended.entered_at, time, ended.retries, ended.weight);
             }
             if let Some(times) = &self.context.trial.phase_times {
-                tally.count_in_phases(times, ended.began, broken, ended.weight);
+                tally.count_in_phases(times, ended.began, failed, ended.weight);
             }
         }
 

@@ -182,7 +182,7 @@ impl ClientHandler<'_, '_> {
             .clients
             .access_delay(self.context, &operation, Purpose::AccessUp, Leg::Request)
         {
-            Err(Dropped) => self.clients.lose_answer(self.context, operation),
+            Err(Dropped) => self.clients.lose_response(self.context, operation),
             Ok(None) => {
                 let op = self.clients.keep(operation);
                 self.arrive_at_location(op);

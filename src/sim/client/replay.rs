@@ -156,7 +156,7 @@ impl RowSource {
             Ok(_) => CHANGED.to_owned(),
             Err(error) => error.to_string(),
         };
-        trace.mark_broken(problem);
+        trace.mark_unreadable(problem);
         None
     }
 
@@ -207,7 +207,7 @@ impl FileReplay {
                 Ok(Some(Err(_))) => continue,
                 Ok(None) => break,
                 Err(error) => {
-                    trace.mark_broken(error.to_string());
+                    trace.mark_unreadable(error.to_string());
                     return None;
                 }
             };
@@ -217,7 +217,7 @@ impl FileReplay {
                 break;
             }
             let Some(key) = trace.keys.find(row.key) else {
-                trace.mark_broken(CHANGED.to_owned());
+                trace.mark_unreadable(CHANGED.to_owned());
                 return None;
             };
 
@@ -235,7 +235,7 @@ impl FileReplay {
 
         let loaded = &trace.counts;
         if self.counts.rows != loaded.rows || self.counts.fingerprint != loaded.fingerprint {
-            trace.mark_broken(CHANGED.to_owned());
+            trace.mark_unreadable(CHANGED.to_owned());
         }
         None
     }

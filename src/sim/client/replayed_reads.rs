@@ -27,7 +27,7 @@ impl ReplayedReads {
     ) -> Option<ReplayedReads> {
         let clients = &trial.case.populations[population];
         let trace = clients.trace.as_ref()?;
-        if trace.broken_reason().is_some() || clients.mix.share(OpKind::Read) <= 0.0 {
+        if trace.read_error().is_some() || clients.mix.share(OpKind::Read) <= 0.0 {
             return None;
         }
         let rows = trace.rows.clone()?;

@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::counters::EndedOperation;
 use crate::event::{ClientEvent, OpId, RequestId};
 use crate::faults::links::Dropped;
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::priority;
 use crate::request_record::{PartOfStep, Rpc};
 use crate::requests::{CheckedRead, Operation, Phase, Response, RowTtls};
@@ -25,7 +25,7 @@ use crate::trial::streams::Purpose;
 /// From the location back to the client.
 impl ClientHandler<'_, '_> {
     /// A location sends the result of an operation to its client.
-    pub(crate) fn respond(&mut self, op: OpId, snapshot: Snapshot, source: AnswerSource) {
+    pub(crate) fn respond(&mut self, op: OpId, snapshot: Snapshot, source: ResponseSource) {
         let operation = self.clients.take(op);
         let group = &self.groups[operation.namespace];
         let mut response = Response {
@@ -47,7 +47,7 @@ impl ClientHandler<'_, '_> {
             });
 
         match self.delay_to_client(&mut response) {
-            Err(Dropped) => self.clients.lose_answer(self.context, response.operation),
+            Err(Dropped) => self.clients.lose_response(self.context, response.operation),
             Ok(None) => self.receive(&response),
             Ok(Some(delay)) => {
                 let id = self.clients.responses.insert(response);
@@ -192,7 +192,7 @@ impl ClientHandler<'_, '_> {
         {
             put_history = Some(recorder.begin_put(get_history, now + think_time));
         }
-        self.judge(response, get.invoked);
+        self.check(response, get.invoked);
 
         if let Some(id) = get.request_id {
             if think.is_some() {
@@ -215,7 +215,7 @@ impl ClientHandler<'_, '_> {
     /// Determines whether the result of a read is stale, and counts the read. Its latency counts
     /// from `since`.
     #[inline]
-    fn judge(&mut self, response: &Response, since: Time) {
+    fn check(&mut self, response: &Response, since: Time) {
         let operation = &response.operation;
         self.take_over_position(response);
 
@@ -272,7 +272,7 @@ impl ClientHandler<'_, '_> {
     /// A client has the response to a read.
     fn finish_read(&mut self, response: &Response) {
         let operation = &response.operation;
-        self.judge(response, self.clients.requests.latency_start(operation));
+        self.check(response, self.clients.requests.latency_start(operation));
         self.count_end(response);
         self.clients.release_succeeded(operation);
 
@@ -397,7 +397,7 @@ impl ClientHandler<'_, '_> {
         let operation = &response.operation;
         let now = self.context.now();
         self.context
-            .count_answer(operation.rng_stream, now, response.snapshot.version);
+            .count_response(operation.rng_stream, now, response.snapshot.version);
 
         if let Some(record) = self.clients.requests.of(operation)
             && let Some(client) = record.closed_loop
@@ -417,11 +417,11 @@ impl Clients {
     /// A message between a client and another location is lost. The operation fails after the
     /// timeout of its namespace.
     #[cold]
-    pub(super) fn lose_answer(&mut self, context: &mut Context, operation: Operation) {
+    pub(super) fn lose_response(&mut self, context: &mut Context, operation: Operation) {
         let timeout = context.trial.case.namespaces[operation.namespace].timeout;
         let at = (operation.invoked + timeout.unwrap_or_default()).max(context.now());
         let priority = match operation.phase {
-            Phase::Reading => priority::READ_ANSWER,
+            Phase::Reading => priority::READ_RESPONSE,
             Phase::Writing => priority::WRITE,
         };
 

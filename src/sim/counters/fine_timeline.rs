@@ -115,7 +115,7 @@ merge_fields!(FineSlice {
 
 impl FineSlice {
     #[inline]
-    pub(super) fn count_answer(&mut self, latency: Duration, weight: u64) {
+    pub(super) fn count_response(&mut self, latency: Duration, weight: u64) {
         self.answered += weight;
         self.latency += weighted(latency.as_nanos(), weight);
     }
@@ -124,7 +124,7 @@ impl FineSlice {
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         // An update is answered only after its put.
         if let Some(latency) = read.latency {
-            self.count_answer(latency, read.weight);
+            self.count_response(latency, read.weight);
         }
 
         self.reads += read.weight;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::case::{Break, ByStage, Case, Flow, PhaseTimes, Stage};
+use edgelag_model::case::{ByStage, Case, Flow, FlowFailure, PhaseTimes, Stage};
 use edgelag_stats::{Histogram, Resolution};
 
 use super::{Merge, merge_fields};
@@ -41,32 +41,32 @@ merge_fields!(FlowTally {
 pub struct FlowOutcomes {
     /// Flows whose steps all succeeded.
     pub intact: u64,
-    /// The others, in the order of [`Break::ALL`].
-    pub broken: [u64; Break::ALL.len()],
+    /// The others, in the order of [`FlowFailure::ALL`].
+    pub failed: [u64; FlowFailure::ALL.len()],
 }
 
-merge_fields!(FlowOutcomes { intact, broken });
+merge_fields!(FlowOutcomes { intact, failed });
 
 impl FlowOutcomes {
     /// The number of broken flows, for any cause.
-    pub fn all_broken(&self) -> u64 {
-        self.broken.iter().sum()
+    pub fn all_failed(&self) -> u64 {
+        self.failed.iter().sum()
     }
 
     /// The number of flows.
     pub fn count(&self) -> u64 {
-        self.intact + self.all_broken()
+        self.intact + self.all_failed()
     }
 }
 
 /// What happened to flows at one of their steps.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StepTally {
-    /// Flows that broke at this step, in the order of [`Break::ALL`].
-    pub broken: [u64; Break::ALL.len()],
+    /// Flows that broke at this step, in the order of [`FlowFailure::ALL`].
+    pub failed: [u64; FlowFailure::ALL.len()],
 }
 
-merge_fields!(StepTally { broken });
+merge_fields!(StepTally { failed });
 
 impl FlowTally {
     /// An empty tally for each flow of a case.
@@ -109,23 +109,23 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and broke at the step with this position.
-    pub(crate) fn count_broken(
+    pub(crate) fn count_failed(
         &mut self,
         location: LocationIx,
         step: usize,
-        cause: Break,
+        cause: FlowFailure,
         weight: u64,
     ) {
-        self.locations[location].broken[cause as usize] += weight;
-        self.steps[step].broken[cause as usize] += weight;
+        self.locations[location].failed[cause as usize] += weight;
+        self.steps[step].failed[cause as usize] += weight;
     }
 
-    /// Counts a flow in the phases in which it began. `broken` is `None` if it is intact.
+    /// Counts a flow in the phases in which it began. `failed` is `None` if it is intact.
     pub(crate) fn count_in_phases(
         &mut self,
         times: &PhaseTimes,
         began: Time,
-        broken: Option<Break>,
+        failed: Option<FlowFailure>,
         weight: u64,
     ) {
         self.phases.resize(times.groups().len(), ByStage::default());
@@ -133,8 +133,8 @@ impl FlowTally {
         let began = began.min(times.last_instant());
         for (stages, active) in self.phases.iter_mut().zip(times.groups()) {
             let outcomes = &mut stages[active.stage_at(began) as usize];
-            match broken {
-                Some(cause) => outcomes.broken[cause as usize] += weight,
+            match failed {
+                Some(cause) => outcomes.failed[cause as usize] += weight,
                 None => outcomes.intact += weight,
             }
         }

@@ -105,8 +105,8 @@ impl LocationTally {
             return stale;
         }
 
-        let judged = self.op(OpKind::Read).judged;
-        let fresh = judged.reads - judged.stale;
+        let checked = self.op(OpKind::Read).checked;
+        let fresh = checked.reads - checked.stale;
         fresh + stale
     }
 
@@ -125,9 +125,9 @@ impl LocationTally {
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         let op = self.op_mut(read.kind);
         if let Some(latency) = read.latency {
-            op.count_answer(latency, read.weight);
+            op.count_response(latency, read.weight);
         }
-        op.judged.count(read.verdict, read.invoked, read.weight);
+        op.checked.count(read.verdict, read.invoked, read.weight);
 
         if let Some(outcome) = read.first_outcome() {
             self.first.count(outcome, read.weight);
@@ -218,14 +218,14 @@ impl LocationTally {
 
         for (op, other) in self.ops.iter_mut().zip(ops) {
             let OpTally {
-                judged,
+                checked,
                 retries,
                 hedges,
                 failed,
                 latency: _,
                 immediate: _,
             } = other;
-            op.judged.merge(judged);
+            op.checked.merge(checked);
             op.retries += retries;
             op.hedges += hedges;
             op.failed.merge(failed);
@@ -312,7 +312,7 @@ pub struct OpTally {
     /// Failed operations, in the order of [`Failure::ALL`].
     pub failed: [u64; Failure::ALL.len()],
     /// Verdicts on the reads of the operations.
-    pub judged: VerdictTally,
+    pub checked: VerdictTally,
 }
 
 impl OpTally {
@@ -329,7 +329,7 @@ impl OpTally {
     }
 
     #[inline]
-    pub(super) fn count_answer(&mut self, latency: Duration, weight: u64) {
+    pub(super) fn count_response(&mut self, latency: Duration, weight: u64) {
         if latency == Duration::ZERO {
             self.immediate += weight;
         } else {

@@ -13,12 +13,12 @@
 //! read from a journal may be damaged or forged, so the methods `is_valid…` and
 //! `is_compatible_with` check them first.
 
-mod answers;
 mod bins;
 mod caches;
 mod even;
 mod fine_timeline;
 mod flows;
+mod responses;
 
 mod location;
 mod merge;
@@ -39,7 +39,6 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::UnknownQueue;
 
-pub use answers::SiblingTally;
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub(crate) use caches::TierOutcome;
 pub use caches::{BoundedCacheTally, TierTally};
@@ -51,6 +50,7 @@ use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
 pub(crate) use operation::{CompletedRead, EndedOperation};
 pub use phases::{IncidentTally, PhaseOutcomes, PhaseTally};
+pub use responses::SiblingTally;
 pub use routing::RoutingTally;
 pub use sessions::{GuaranteeTally, SessionTally};
 pub use spread::{SpreadSample, SpreadWrite};

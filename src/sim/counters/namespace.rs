@@ -223,7 +223,7 @@ impl NamespaceTally {
         if let Some(latency) = nonzero_latency {
             self.all
                 .op_mut(read.kind)
-                .count_answer(latency, read.weight);
+                .count_response(latency, read.weight);
         }
         if read.kind == OpKind::Read && read.cause.is_some() {
             let overdue = read.verdict.overdue(read.invoked);
@@ -281,7 +281,7 @@ impl NamespaceTally {
         self.timeline.slice_at_mut(write.invoked).writes += write.weight;
         if let Some(fine_timeline) = &mut self.fine_timeline {
             let slice = fine_timeline.slice_at_mut(write.invoked);
-            slice.count_answer(now.since(write.invoked), write.weight);
+            slice.count_response(now.since(write.invoked), write.weight);
         }
 
         if write.measured {
@@ -294,17 +294,17 @@ impl NamespaceTally {
         let at_location = self.location(operation.location);
         at_location
             .op_mut(operation.kind)
-            .count_answer(latency, operation.weight);
+            .count_response(latency, operation.weight);
 
         if let Some(incidents) = &mut self.incidents {
-            incidents.count_answer(operation, answered);
+            incidents.count_response(operation, answered);
         }
 
         // Immediate answers reach the totals only in `finish`.
         if latency != Duration::ZERO {
             self.all
                 .op_mut(operation.kind)
-                .count_answer(latency, operation.weight);
+                .count_response(latency, operation.weight);
         }
     }
 

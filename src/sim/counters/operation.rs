@@ -4,7 +4,7 @@ use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::workload::OpKind;
 
 use super::{TierOutcome, weighted};
-use crate::oracle::{AnswerSource, Cause, Verdict};
+use crate::oracle::{Cause, ResponseSource, Verdict};
 
 /// An operation that has been answered or has failed.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +35,7 @@ pub(crate) struct CompletedRead {
     /// Whether it found no value.
     pub(crate) is_absent: bool,
     /// How the first tier of caches answered it; `None` without caches.
-    pub(crate) first_tier: Option<AnswerSource>,
+    pub(crate) first_tier: Option<ResponseSource>,
     /// Why it was stale; `None` if it was fresh.
     pub(crate) cause: Option<Cause>,
     /// Its latency; `None` for the get of an update, which is still in progress.
@@ -57,8 +57,8 @@ impl CompletedRead {
     #[inline]
     pub(super) fn first_outcome(&self) -> Option<TierOutcome> {
         let outcome = match self.first_tier? {
-            AnswerSource::Hit | AnswerSource::Revalidating => TierOutcome::Hit,
-            AnswerSource::Coalesced => TierOutcome::Coalesced,
+            ResponseSource::Hit | ResponseSource::Revalidating => TierOutcome::Hit,
+            ResponseSource::Coalesced => TierOutcome::Coalesced,
             _ => TierOutcome::Miss,
         };
         Some(outcome)

@@ -90,12 +90,12 @@ impl IncidentTally {
                 measured: true,
                 weight: read.weight,
             };
-            self.count_answer(operation, read.began + latency);
+            self.count_response(operation, read.began + latency);
         }
     }
 
     /// Counts an operation that is answered `now`.
-    pub(super) fn count_answer(&mut self, operation: EndedOperation, now: Time) {
+    pub(super) fn count_response(&mut self, operation: EndedOperation, now: Time) {
         let latency = now.since(operation.invoked);
         for phase in self.phases_at(operation.invoked) {
             phase

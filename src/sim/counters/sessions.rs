@@ -21,17 +21,17 @@ merge_fields!(SessionTally { reads, writes });
 pub struct GuaranteeTally {
     /// Operations that tested the guarantee: after the earlier operations of their session, they
     /// could have violated it.
-    pub judged: [u64; Guarantee::ALL.len()],
+    pub checked: [u64; Guarantee::ALL.len()],
     /// Operations that violated it.
-    pub broken: [u64; Guarantee::ALL.len()],
+    pub violated: [u64; Guarantee::ALL.len()],
 }
 
-merge_fields!(GuaranteeTally { judged, broken });
+merge_fields!(GuaranteeTally { checked, violated });
 
 impl GuaranteeTally {
     /// Counts an operation that tested a guarantee, and violated those in `violated`.
     pub(crate) fn count(&mut self, tested: Guarantee, violated: ViolatedGuarantees, weight: u64) {
-        self.judged[tested as usize] += weight;
-        self.broken[tested as usize] += u64::from(violated.contains(tested)) * weight;
+        self.checked[tested as usize] += weight;
+        self.violated[tested as usize] += u64::from(violated.contains(tested)) * weight;
     }
 }

@@ -162,11 +162,11 @@ impl UnansweredTally {
         // Only calm time is left out, and operations would have been answered in it.
         for &cut in thin.cuts {
             let index = self.checkpoints.partition_point(|&time| time <= cut);
-            let answer = Wait {
+            let response = Wait {
                 began: cut,
                 ended: cut,
             };
-            Extremes::add(&mut windows[index].answered, Extremes::from_wait(answer));
+            Extremes::add(&mut windows[index].answered, Extremes::from_wait(response));
         }
 
         let operations: u64 = windows.iter().map(|window| window.operations).sum();

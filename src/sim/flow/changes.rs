@@ -126,8 +126,8 @@ fn count_up_to(
     let origin = &groups[link.key.origin];
     let key = link.key.of_item(link.item);
 
-    let place = origin.commits.place(key, version);
-    versions.partition_point(|linked| origin.commits.place(key, linked.version) <= place)
+    let ordinal = origin.commits.ordinal(key, version);
+    versions.partition_point(|linked| origin.commits.ordinal(key, linked.version) <= ordinal)
 }
 
 impl Changes {

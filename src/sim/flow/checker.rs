@@ -80,7 +80,7 @@ impl FlowChecker<'_> {
 
     /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
     /// has expired or was deleted.
-    pub(crate) fn compare_answer(&self, read: &Response, wanted: Wanted) -> Found {
+    pub(crate) fn compare_response(&self, read: &Response, wanted: Wanted) -> Found {
         if self.finds_removed(read, wanted) {
             return Found::Newer;
         }
@@ -94,15 +94,19 @@ impl FlowChecker<'_> {
 
     /// Whether the wanted value has expired or was deleted, without another change.
     pub(super) fn finds_removed(&self, read: &Response, wanted: Wanted) -> bool {
-        let answer = read.snapshot.version;
+        let response = read.snapshot.version;
         let value = match wanted {
             Wanted::Version(version) => Some(version),
             Wanted::Change(link, change) => self.changes.version_of(link, change),
         };
 
-        value.is_some_and(|value| is_removed(answer, value))
-            && self.compare_version(read.operation.namespace, read.operation.key, answer, wanted)
-                == Found::Same
+        value.is_some_and(|value| is_removed(response, value))
+            && self.compare_version(
+                read.operation.namespace,
+                read.operation.key,
+                response,
+                wanted,
+            ) == Found::Same
     }
 
     /// Compares a version of a key with what is wanted.
@@ -111,15 +115,15 @@ impl FlowChecker<'_> {
         &self,
         namespace: NamespaceIx,
         key: KeyId,
-        answer: Version,
+        response: Version,
         wanted: Wanted,
     ) -> Found {
         match wanted {
             Wanted::Version(version) => {
                 let state = &self.groups[namespace];
-                if answer.number() == version.number() {
+                if response.number() == version.number() {
                     Found::Same
-                } else if state.sees(key, answer, version) {
+                } else if state.sees(key, response, version) {
                     Found::Newer
                 } else {
                     Found::Older
@@ -127,14 +131,14 @@ impl FlowChecker<'_> {
             }
             Wanted::Change(link, change) => {
                 let changes = self.changes;
-                let found = changes.change_of(self.groups, link, answer);
+                let found = changes.change_of(self.groups, link, response);
                 if found == change {
                     return Found::Same;
                 }
 
                 // Changes can overtake one another, so the order of this key's writes decides.
                 let is_newer = match changes.version_of(link, change) {
-                    Some(own) => self.groups[link.key.origin].sees(key, answer, own),
+                    Some(own) => self.groups[link.key.origin].sees(key, response, own),
                     None => found > change,
                 };
                 if is_newer { Found::Newer } else { Found::Older }
@@ -165,15 +169,15 @@ impl FlowChecker<'_> {
             .live_ledger()
             .expect("one version is required");
         let replaced = if self.finds_removed(read, wanted) {
-            let answer = read.snapshot.version;
-            let expired = origin.expiry(read.operation.key, Version::present(answer.number()));
+            let response = read.snapshot.version;
+            let expired = origin.expiry(read.operation.key, Version::present(response.number()));
             if expired != Time::NEVER {
                 return read
                     .operation
                     .invoked
                     .since(expired.min(read.operation.invoked));
             }
-            ledger.reached_at(read.operation.key, answer)
+            ledger.reached_at(read.operation.key, response)
         } else {
             match wanted {
                 Wanted::Version(version) => ledger.replaced_at(read.operation.key, version),

@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, FlowIx};
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 
 use super::changes::Changes;
 use super::checker::FlowChecker;
@@ -11,14 +11,14 @@ use crate::flow::changes::Link;
 use crate::flow::checker::{Found, Wanted};
 use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
-use crate::session::history::{BrokenFlow, ChangeVersions, Record};
+use crate::session::history::{ChangeVersions, FailedFlow, Record};
 
 /// The operations of the flows in progress, and of those that broke.
 #[derive(Default)]
 pub(crate) struct FlowLog {
     /// In the order of their end. The number of its change identifies a flow.
     running: FxHashMap<ChangeNumber, Vec<LoggedPart>>,
-    broken: Vec<LoggedFlow>,
+    failed: Vec<LoggedFlow>,
 }
 
 struct LoggedPart {
@@ -27,7 +27,7 @@ struct LoggedPart {
     record: HistoryIx,
 }
 
-/// A [`BrokenFlow`] whose writes may still commit, and whose change may not be complete.
+/// A [`FailedFlow`] whose writes may still commit, and whose change may not be complete.
 struct LoggedFlow {
     flow: FlowIx,
     weight: u64,
@@ -37,7 +37,7 @@ struct LoggedFlow {
 
 /// The key of the last step that broke a flow.
 struct Culprit {
-    cause: Break,
+    cause: FlowFailure,
     /// The position of its item in the flow.
     nth: usize,
     keep_needed: Option<Duration>,
@@ -57,10 +57,15 @@ impl FlowLog {
         });
     }
 
-    /// Forgets a flow that has ended, unless it is `broken`.
-    pub(crate) fn end(&mut self, checker: FlowChecker, ended: &RunningFlow, broken: Option<Break>) {
+    /// Forgets a flow that has ended, unless it is `failed`.
+    pub(crate) fn end(
+        &mut self,
+        checker: FlowChecker,
+        ended: &RunningFlow,
+        failed: Option<FlowFailure>,
+    ) {
         let parts = self.running.remove(&ended.change);
-        let (Some(parts), Some(cause)) = (parts, broken) else {
+        let (Some(parts), Some(cause)) = (parts, failed) else {
             return;
         };
 
@@ -81,7 +86,7 @@ impl FlowLog {
             }
         }
 
-        self.broken.push(LoggedFlow {
+        self.failed.push(LoggedFlow {
             flow: ended.flow,
             weight: ended.weight,
             attempts,
@@ -90,11 +95,11 @@ impl FlowLog {
     }
 
     /// The flows that have broken. `records` are all operations of the trial.
-    pub(crate) fn into_broken_flows(
+    pub(crate) fn into_failed_flows(
         self,
         changes: &Changes,
         records: &[Record],
-    ) -> Vec<BrokenFlow> {
+    ) -> Vec<FailedFlow> {
         let written = changes.by_change();
         let versions = |link, change| written.get(&(link, change)).cloned().unwrap_or_default();
         let records_of = |attempts: &Vec<HistoryIx>| {
@@ -102,11 +107,11 @@ impl FlowLog {
             indices.map(|index| records[index]).collect()
         };
 
-        let mut broken = Vec::new();
-        for logged in self.broken {
+        let mut failed = Vec::new();
+        for logged in self.failed {
             let culprit = logged.culprit;
 
-            broken.push(BrokenFlow {
+            failed.push(FailedFlow {
                 flow: logged.flow,
                 weight: logged.weight,
                 cause: culprit.cause,
@@ -119,13 +124,18 @@ impl FlowLog {
                 }),
             });
         }
-        broken
+        failed
     }
 }
 
 impl FlowChecker<'_> {
     /// `None` unless this part of the last attempt is a reason for `cause`.
-    fn as_culprit(&self, ended: &RunningFlow, part: &EndedPart, cause: Break) -> Option<Culprit> {
+    fn as_culprit(
+        &self,
+        ended: &RunningFlow,
+        part: &EndedPart,
+        cause: FlowFailure,
+    ) -> Option<Culprit> {
         let EndedPart { nth, response } = part;
         let mut culprit = Culprit {
             cause,
@@ -134,18 +144,18 @@ impl FlowChecker<'_> {
             was_removed: false,
             change: None,
         };
-        if cause == Break::Error {
+        if cause == FlowFailure::Error {
             return response.snapshot.failure.map(|_| culprit);
         }
 
         let wanted = self.wanted(ended, *nth)?;
-        let found = self.compare_answer(response, wanted);
+        let found = self.compare_response(response, wanted);
         match (cause, found) {
-            (Break::TooNew, Found::Newer) => {
+            (FlowFailure::TooNew, Found::Newer) => {
                 let step = &self.case.flows[ended.flow].steps[ended.step()];
                 culprit.keep_needed = Some(self.time_since_replaced(response, wanted, step));
             }
-            (Break::TooOld | Break::ReadYourWrites, Found::Older) => {}
+            (FlowFailure::TooOld | FlowFailure::ReadYourWrites, Found::Older) => {}
             _ => return None,
         }
 

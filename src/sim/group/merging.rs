@@ -79,7 +79,7 @@ impl ReplicaGroup<'_> {
         // Judged first: a base never includes its own update.
         let has_outdated_base = base.is_some_and(|base| {
             let included = self.replicas.included(base);
-            ledger.judge(key, included, now, now).is_stale()
+            ledger.check(key, included, now, now).is_stale()
         });
         ledger.commit(key, own, number, now);
 
@@ -247,7 +247,7 @@ mod tests {
                     .locations
                     .iter()
                     .flatten()
-                    .all(|place| place.updates.blind == 0)
+                    .all(|at_location| at_location.updates.blind == 0)
             );
         }
     }

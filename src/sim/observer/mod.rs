@@ -47,7 +47,7 @@ pub(crate) struct Observers {
     /// The question of [`ask`](crate::ask), if that runs the trial.
     question: Option<Question>,
     /// The answers to it that have arrived.
-    answers: Vec<HypotheticalRead>,
+    responses: Vec<HypotheticalRead>,
 
     /// The observers' counts for each namespace.
     tallies: Vec<NamespaceTally>,

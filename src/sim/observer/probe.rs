@@ -116,23 +116,23 @@ impl Observers {
         }
     }
 
-    /// Judges and counts a probe that has returned the version `answer`.
+    /// Judges and counts a probe that has returned the version `response`.
     pub(super) fn probe_answered(
         &mut self,
         view: &View,
         id: ProbedWriteId,
         delay: u16,
         location: LocationIx,
-        answer: Version,
+        response: Version,
     ) {
         let write = self.probed_writes[id.0 as usize];
         let group = &view.groups[write.namespace];
         let is_fresh = if group.replicas.merges() {
             group
                 .probe_joins
-                .covers(&group.replicas, answer, write.version)
+                .covers(&group.replicas, response, write.version)
         } else {
-            group.sees(write.key, answer, write.version)
+            group.sees(write.key, response, write.version)
         };
         self.count_probe(&write, delay, location, is_fresh);
     }

@@ -65,13 +65,13 @@ impl TierContent {
     };
 
     /// What a read gets from this tier, if the next one would give it `behind`.
-    fn answer(&self, behind: WorstAnswer) -> WorstAnswer {
+    fn response(&self, behind: WorstResponse) -> WorstResponse {
         if self.answers_old {
-            WorstAnswer::Old
+            WorstResponse::Old
         } else if !self.passes_on {
-            WorstAnswer::Fresh
-        } else if behind == WorstAnswer::Failure && self.falls_back_to_old {
-            WorstAnswer::Old
+            WorstResponse::Fresh
+        } else if behind == WorstResponse::Failure && self.falls_back_to_old {
+            WorstResponse::Old
         } else {
             behind
         }
@@ -92,16 +92,16 @@ struct CacheContents {
 
 impl CacheContents {
     /// What a client gets, if the store would answer `of_store`.
-    fn answer(&self, of_store: WorstAnswer) -> WorstAnswer {
+    fn response(&self, of_store: WorstResponse) -> WorstResponse {
         let asked = &self.tiers[usize::from(!self.asks_upper)..];
         asked
             .iter()
-            .fold(of_store, |behind, tier| tier.answer(behind))
+            .fold(of_store, |behind, tier| tier.response(behind))
     }
 
     /// Whether a client gets the same whatever the store would answer.
     fn hide_store(&self) -> bool {
-        self.answer(WorstAnswer::Fresh) == self.answer(WorstAnswer::Old)
+        self.response(WorstResponse::Fresh) == self.response(WorstResponse::Old)
     }
 
     fn are_settled(&self) -> bool {
@@ -116,7 +116,7 @@ impl CacheContents {
 
 /// The worst that a read can get, from good to bad. A cache may answer a failure with an old value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum WorstAnswer {
+enum WorstResponse {
     Fresh,
     Failure,
     Old,
@@ -196,15 +196,15 @@ impl<'w> Inspection<'w> {
         // Going through the routes to the replicas takes longest, and mostly changes nothing.
         let may_settle = is_applied && caches.are_settled();
         let has_faults = self.view.context.faults.is_some() || self.namespace.spec.has_faults;
-        let (answer, deadline) = if may_settle && !has_faults {
-            (WorstAnswer::Fresh, Time::NEVER)
+        let (response, deadline) = if may_settle && !has_faults {
+            (WorstResponse::Fresh, Time::NEVER)
         } else if !may_settle && caches.hide_store() {
-            (WorstAnswer::Old, Time::NEVER)
+            (WorstResponse::Old, Time::NEVER)
         } else {
-            self.answer_of_store(sender)
+            self.response_of_store(sender)
         };
 
-        let serving = self.through_caches(answer, caches);
+        let serving = self.through_caches(response, caches);
         Serving {
             settled: serving.settled && is_applied,
             next_expiry: serving.next_expiry.min(deadline),
@@ -214,32 +214,32 @@ impl<'w> Inspection<'w> {
 
     /// The worst answer of the replicas to a read that `sender` sends them, and when it improves
     /// without any event; [`Time::NEVER`] if it does not.
-    fn answer_of_store(&self, sender: LocationIx) -> (WorstAnswer, Time) {
-        let mut answer = self.answer_of_replicas(sender);
+    fn response_of_store(&self, sender: LocationIx) -> (WorstResponse, Time) {
+        let mut response = self.response_of_replicas(sender);
         let mut max_age = self.namespace.spec.policy.max_age();
 
         // A read of the past misses a recent write, whatever its replica holds.
         if let Some(age) = self.namespace.spec.policy.age_of_reads() {
-            answer = WorstAnswer::Old;
+            response = WorstResponse::Old;
             max_age = Some(age);
         }
 
-        if answer != WorstAnswer::Old {
-            return (answer, Time::NEVER);
+        if response != WorstResponse::Old {
+            return (response, Time::NEVER);
         }
         match max_age.and_then(|age| self.reaches_age(age)) {
-            Some(deadline) if deadline <= self.now => (WorstAnswer::Fresh, Time::NEVER),
-            deadline => (answer, deadline.unwrap_or(Time::NEVER)),
+            Some(deadline) if deadline <= self.now => (WorstResponse::Fresh, Time::NEVER),
+            deadline => (response, deadline.unwrap_or(Time::NEVER)),
         }
     }
 
     /// Follows an answer of the replicas back to a client.
-    fn through_caches(&self, answer: WorstAnswer, caches: &CacheContents) -> Serving {
+    fn through_caches(&self, response: WorstResponse, caches: &CacheContents) -> Serving {
         let are_settled = caches.are_settled();
         Serving {
-            fresh: caches.answer(self.with_errors(answer)) != WorstAnswer::Old,
+            fresh: caches.response(self.with_errors(response)) != WorstResponse::Old,
             // Errors only hide an old value of the replicas for a while.
-            settled: answer != WorstAnswer::Old && are_settled,
+            settled: response != WorstResponse::Old && are_settled,
             next_expiry: caches.next_expiry(),
             awaits_replicas: are_settled || !caches.hide_store(),
         }
@@ -298,7 +298,7 @@ impl<'w> Inspection<'w> {
     }
 
     /// The worst answer on any route of a read that `sender` sends to the replicas.
-    fn answer_of_replicas(&self, sender: LocationIx) -> WorstAnswer {
+    fn response_of_replicas(&self, sender: LocationIx) -> WorstResponse {
         let policy = &self.namespace.spec.policy;
         let placement = self.namespace.placement_of_clients();
 
@@ -306,86 +306,86 @@ impl<'w> Inspection<'w> {
         let requester = Requester::new(sender, self.namespace.stream);
         let route = policy.route(ExchangeKind::Read, self.key, requester, placement);
 
-        let mut worst = WorstAnswer::Fresh;
+        let mut worst = WorstResponse::Fresh;
         route.for_each_alternative(|route| worst = worst.max(self.answer_on(route, sender)));
 
         if self.may_take(Detour::ToAnyReplica) {
             for replica in placement.replicas() {
                 if route.can_redirect_to(replica) {
-                    worst = worst.max(self.answer_of(replica, sender));
+                    worst = worst.max(self.response_of(replica, sender));
                 }
             }
         }
         worst
     }
 
-    /// The worst answer of the store, if its replicas would give `answer` without errors.
-    fn with_errors(&self, answer: WorstAnswer) -> WorstAnswer {
+    /// The worst answer of the store, if its replicas would give `response` without errors.
+    fn with_errors(&self, response: WorstResponse) -> WorstResponse {
         let namespace = self.namespace.index;
         match self.view.context.active_faults() {
-            Some(faults) if faults.answers_only_with_errors(namespace) => WorstAnswer::Failure,
+            Some(faults) if faults.answers_only_with_errors(namespace) => WorstResponse::Failure,
             Some(faults) if faults.may_answer_with_error(namespace) => {
-                answer.max(WorstAnswer::Failure)
+                response.max(WorstResponse::Failure)
             }
-            _ => answer,
+            _ => response,
         }
     }
 
     /// The worst response on a route, whichever replicas it asks and whichever respond first.
-    fn answer_on(&self, route: Route, sender: LocationIx) -> WorstAnswer {
+    fn answer_on(&self, route: Route, sender: LocationIx) -> WorstResponse {
         let coordinator = route.coordinator();
         if !self.is_coordinated(&route.exchange()) {
-            return WorstAnswer::Failure;
+            return WorstResponse::Failure;
         }
 
-        let answer = match route.serving_replica() {
-            Some(replica) => self.answer_of(replica, coordinator),
+        let response = match route.serving_replica() {
+            Some(replica) => self.response_of(replica, coordinator),
             None => route
                 .candidates()
                 .iter()
                 .map(|candidates| self.answer_among(candidates, coordinator))
-                .fold(WorstAnswer::Fresh, WorstAnswer::max),
+                .fold(WorstResponse::Fresh, WorstResponse::max),
         };
-        self.over_link(sender, coordinator, answer)
+        self.over_link(sender, coordinator, response)
     }
 
-    fn answer_of(&self, replica: ReplicaIx, coordinator: LocationIx) -> WorstAnswer {
+    fn response_of(&self, replica: ReplicaIx, coordinator: LocationIx) -> WorstResponse {
         let group = self.namespace;
         let node = Participant::Replica(replica);
-        let answer = if !group.responds_to(node, Message::Read, coordinator, self.now) {
-            WorstAnswer::Failure
+        let response = if !group.responds_to(node, Message::Read, coordinator, self.now) {
+            WorstResponse::Failure
         } else if self.holds_old(replica) {
-            WorstAnswer::Old
+            WorstResponse::Old
         } else {
-            WorstAnswer::Fresh
+            WorstResponse::Fresh
         };
-        self.over_link(coordinator, group.placement.at[replica], answer)
+        self.over_link(coordinator, group.placement.at[replica], response)
     }
 
-    fn answer_among(&self, candidates: &Candidates, coordinator: LocationIx) -> WorstAnswer {
-        let count = |replicas: &[ReplicaIx], answer| {
+    fn answer_among(&self, candidates: &Candidates, coordinator: LocationIx) -> WorstResponse {
+        let count = |replicas: &[ReplicaIx], response| {
             replicas
                 .iter()
-                .filter(|&&replica| self.answer_of(replica, coordinator) == answer)
+                .filter(|&&replica| self.response_of(replica, coordinator) == response)
                 .count()
         };
         let total =
-            |answer| count(&candidates.certain, answer) + count(&candidates.possible, answer);
+            |response| count(&candidates.certain, response) + count(&candidates.possible, response);
         let needed = usize::from(candidates.needed);
 
-        if total(WorstAnswer::Old) >= needed
+        if total(WorstResponse::Old) >= needed
             && self.count_old_first(candidates, coordinator) >= needed
         {
-            return WorstAnswer::Old;
+            return WorstResponse::Old;
         }
 
         let asked = usize::from(candidates.asked)
             + usize::from(self.namespace.spec.policy.hedge().is_some());
         let asked = asked.min(candidates.certain.len() + candidates.possible.len());
-        if total(WorstAnswer::Failure) + needed > asked {
-            WorstAnswer::Failure
+        if total(WorstResponse::Failure) + needed > asked {
+            WorstResponse::Failure
         } else {
-            WorstAnswer::Fresh
+            WorstResponse::Fresh
         }
     }
 
@@ -394,13 +394,13 @@ impl<'w> Inspection<'w> {
         let deadline = candidates
             .certain
             .iter()
-            .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Fresh)
+            .filter(|&&replica| self.response_of(replica, coordinator) == WorstResponse::Fresh)
             .map(|&replica| self.slowest_round_trip(replica, coordinator))
             .fold(Duration::MAX, Duration::min);
         let count_in_time = |replicas: &[ReplicaIx], sent_after: Duration| {
             replicas
                 .iter()
-                .filter(|&&replica| self.answer_of(replica, coordinator) == WorstAnswer::Old)
+                .filter(|&&replica| self.response_of(replica, coordinator) == WorstResponse::Old)
                 .filter(|&&replica| {
                     sent_after + self.round_trip(replica, coordinator, LinkDelay::least) <= deadline
                 })
@@ -470,11 +470,16 @@ impl<'w> Inspection<'w> {
 
     /// The worst that `from` gets if `to` gives this answer. If only the way back is down, a
     /// retransmission can still deliver it.
-    fn over_link(&self, from: LocationIx, to: LocationIx, answer: WorstAnswer) -> WorstAnswer {
+    fn over_link(
+        &self,
+        from: LocationIx,
+        to: LocationIx,
+        response: WorstResponse,
+    ) -> WorstResponse {
         match &self.view.context.faults {
-            Some(faults) if faults.is_partitioned(from, to) => WorstAnswer::Failure,
-            Some(faults) if faults.is_partitioned(to, from) => answer.max(WorstAnswer::Failure),
-            _ => answer,
+            Some(faults) if faults.is_partitioned(from, to) => WorstResponse::Failure,
+            Some(faults) if faults.is_partitioned(to, from) => response.max(WorstResponse::Failure),
+            _ => response,
         }
     }
 }

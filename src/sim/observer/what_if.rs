@@ -40,8 +40,8 @@ impl Observers {
     }
 
     /// The answers to the question that have arrived.
-    pub(crate) fn answers(&self) -> &[HypotheticalRead] {
-        &self.answers
+    pub(crate) fn responses(&self) -> &[HypotheticalRead] {
+        &self.responses
     }
 
     /// Starts a read at each location of the question.
@@ -68,34 +68,34 @@ impl Observers {
         &mut self,
         view: &View,
         location: LocationIx,
-        answer: Option<Version>,
+        response: Option<Version>,
     ) {
         let Some(question) = &self.question else {
             return;
         };
 
-        let result = answer.map(|version| ReadResult {
+        let result = response.map(|version| ReadResult {
             version,
-            verdict: judge(view, question, version),
+            verdict: check(view, question, version),
         });
-        self.answers.push(HypotheticalRead { location, result });
+        self.responses.push(HypotheticalRead { location, result });
     }
 }
 
 /// Judges a read that returns `version` now, without counting it.
-fn judge(view: &View, question: &Question, version: Version) -> Verdict {
+fn check(view: &View, question: &Question, version: Version) -> Verdict {
     let group = &view.groups[question.namespace];
     let now = view.context.now();
 
     match &group.commits.oracle {
-        Oracle::Live(ledger) => ledger.judge(question.key, version, question.at, now),
+        Oracle::Live(ledger) => ledger.check(question.key, version, question.at, now),
         Oracle::Merged(ledger) => {
             let included = group.probe_joins.included(&group.replicas, version);
-            ledger.judge(question.key, included, question.at, now)
+            ledger.check(question.key, included, question.at, now)
         }
 
         Oracle::Past(commits) => {
-            CommitReader::new(commits.clone()).judge(question.key, version, question.at, now)
+            CommitReader::new(commits.clone()).check(question.key, version, question.at, now)
         }
     }
 }

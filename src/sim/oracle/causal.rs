@@ -8,7 +8,7 @@ use edgelag_base::{KeyId, KeyMap, Time};
 
 use super::commits::CommitLog;
 use super::updates::KeptUpdates;
-use super::verdict::{Verdict, judge, newest_committed};
+use super::verdict::{Verdict, check, newest_committed};
 
 /// Commit times of all writes so far, by key and coordinating replica.
 pub(crate) struct CausalLedger {
@@ -59,14 +59,14 @@ impl CausalLedger {
     /// Judges a read of `key` that begins at `invoked` and returns at `now`. `included` is the
     /// number of writes of each replica in the result. The expected result includes all commits up
     /// to `invoked`.
-    pub(crate) fn judge(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn check(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
         let mut verdict = Verdict::UNWRITTEN;
         let Some(history) = self.histories.get(key) else {
             return verdict;
         };
 
         for (writes, &included) in history.iter().zip(included) {
-            let of_replica = writes.judge(included as usize, invoked, now);
+            let of_replica = writes.check(included as usize, invoked, now);
             verdict.behind += of_replica.behind;
             verdict.first_missed = verdict.first_missed.min(of_replica.first_missed);
             verdict.last_commit = later_commit(verdict.last_commit, of_replica.last_commit);
@@ -100,14 +100,14 @@ impl CausalLedger {
 
 impl ReplicaWrites {
     /// Judges a read whose result includes the first `included` of these writes.
-    fn judge(&self, included: usize, invoked: Time, now: Time) -> Verdict {
+    fn check(&self, included: usize, invoked: Time, now: Time) -> Verdict {
         let commits = self.log.commits();
         let newest = newest_committed(commits, invoked, commits.len());
 
         Verdict {
             // All included writes count: the last one may have committed before earlier ones.
             ahead: included > 0 && commits[included - 1].prefix_max > now,
-            ..judge(commits, newest, included, invoked, now)
+            ..check(commits, newest, included, invoked, now)
         }
     }
 
@@ -160,15 +160,15 @@ mod tests {
             ([2, 1], at(35), 0, Time::NEVER, at(30)),
             ([0, 0], at(15), 1, at(10), at(10)),
         ] {
-            let verdict = ledger.judge(KEY, &included, invoked, invoked);
+            let verdict = ledger.check(KEY, &included, invoked, invoked);
             assert_eq!(verdict.behind, behind, "{included:?}");
             assert_eq!(verdict.first_missed, first_missed, "{included:?}");
             assert_eq!(verdict.last_commit, last_commit, "{included:?}");
         }
 
-        let before_all_commits = ledger.judge(KEY, &[0, 0], at(5), at(5));
+        let before_all_commits = ledger.check(KEY, &[0, 0], at(5), at(5));
         assert_eq!(before_all_commits, Verdict::UNWRITTEN);
-        let of_another_key = ledger.judge(KeyId(1), &[0, 0], at(35), at(35));
+        let of_another_key = ledger.check(KeyId(1), &[0, 0], at(35), at(35));
         assert_eq!(of_another_key, Verdict::UNWRITTEN);
 
         assert_eq!(
@@ -189,13 +189,13 @@ mod tests {
         ledger.issue(KEY, 0, false);
 
         ledger.commit(KEY, 0, 2, at(10));
-        let ahead = ledger.judge(KEY, &[2], at(15), at(15));
+        let ahead = ledger.check(KEY, &[2], at(15), at(15));
         assert!(ahead.ahead && !ahead.is_stale());
-        assert_eq!(ledger.judge(KEY, &[0], at(15), at(15)).behind, 1);
+        assert_eq!(ledger.check(KEY, &[0], at(15), at(15)).behind, 1);
 
         ledger.commit(KEY, 0, 1, at(20));
-        assert!(!ledger.judge(KEY, &[2], at(20), at(20)).ahead);
-        let verdict = ledger.judge(KEY, &[0], at(20), at(20));
+        assert!(!ledger.check(KEY, &[2], at(20), at(20)).ahead);
+        let verdict = ledger.check(KEY, &[0], at(20), at(20));
         assert_eq!(verdict.behind, 2);
         assert_eq!(verdict.first_missed, at(10));
     }
@@ -224,7 +224,7 @@ mod tests {
                     }
                 }
 
-                let verdict = ledger.judge(KEY, &included, invoked, invoked);
+                let verdict = ledger.check(KEY, &included, invoked, invoked);
                 assert_eq!(verdict.behind as usize, missed.len());
                 assert_eq!(
                     verdict.first_missed,

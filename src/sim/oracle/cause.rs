@@ -5,7 +5,7 @@ use edgelag_model::cache::{Freshness, Hit, KeptBy, Snapshot, Tier};
 
 /// How the first tier of caches answered a request; `Fetched` if there are no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum AnswerSource {
+pub enum ResponseSource {
     /// From a cache entry within its TTL.
     Hit,
     /// From an expired cache entry, while it is refreshed.
@@ -18,12 +18,12 @@ pub enum AnswerSource {
     StaleIfError,
 }
 
-impl From<Hit> for AnswerSource {
+impl From<Hit> for ResponseSource {
     #[inline]
-    fn from(hit: Hit) -> AnswerSource {
+    fn from(hit: Hit) -> ResponseSource {
         match hit.freshness {
-            Freshness::Fresh | Freshness::Expiring => AnswerSource::Hit,
-            Freshness::Expired => AnswerSource::Revalidating,
+            Freshness::Fresh | Freshness::Expiring => ResponseSource::Hit,
+            Freshness::Expired => ResponseSource::Revalidating,
         }
     }
 }
@@ -111,7 +111,12 @@ impl Cause {
 ///
 /// `source` is how the tier `first` has answered the request. Whatever made replicas return the old
 /// value after the commit counts as [`Cause::ReplicaBehind`] here.
-pub(crate) fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
+pub(crate) fn cause(
+    first: Tier,
+    source: ResponseSource,
+    snapshot: Snapshot,
+    missed: Time,
+) -> Cause {
     // A cached "not found" has a cause of its own, whichever cache held it.
     let unless_negative = |cause: Cause| {
         if snapshot.is_not_found() {
@@ -124,13 +129,13 @@ pub(crate) fn cause(first: Tier, source: AnswerSource, snapshot: Snapshot, misse
     let kept_by = match (snapshot.kept_by, source) {
         (Some(kept_by), _) => kept_by,
         (None, _) if missed <= snapshot.read_at => return Cause::ReplicaBehind,
-        (None, AnswerSource::Hit) => KeptBy::Fresh(first),
-        (None, AnswerSource::Revalidating) => KeptBy::Revalidating,
-        (None, AnswerSource::StaleIfError) => KeptBy::StaleIfError,
-        (None, AnswerSource::Coalesced) => return Cause::Coalesced,
+        (None, ResponseSource::Hit) => KeptBy::Fresh(first),
+        (None, ResponseSource::Revalidating) => KeptBy::Revalidating,
+        (None, ResponseSource::StaleIfError) => KeptBy::StaleIfError,
+        (None, ResponseSource::Coalesced) => return Cause::Coalesced,
         // A request's own fetch returns such an old value only if it was coalesced with an earlier
         // fetch further up.
-        (None, AnswerSource::Fetched) => return unless_negative(Cause::Coalesced),
+        (None, ResponseSource::Fetched) => return unless_negative(Cause::Coalesced),
     };
 
     match kept_by {

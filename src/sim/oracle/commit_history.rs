@@ -6,7 +6,7 @@ use edgelag_base::{KeyId, KeySet, Time, Version};
 
 use super::commits::Commit;
 use super::ledger::Ledger;
-use super::verdict::{Verdict, judge, newest_committed};
+use super::verdict::{Verdict, check, newest_committed};
 
 /// Commit times of all versions of all keys, in one list that threads can share.
 #[derive(Debug)]
@@ -84,7 +84,7 @@ impl CommitReader {
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
     #[inline]
-    pub(crate) fn judge(
+    pub(crate) fn check(
         &mut self,
         key: KeyId,
         version: Version,
@@ -97,7 +97,7 @@ impl CommitReader {
 
         let commits = self.commits(index);
         let newest = newest_committed(commits, invoked, self.cursors[index].newest as usize);
-        let verdict = judge(commits, newest, version.number() as usize, invoked, now);
+        let verdict = check(commits, newest, version.number() as usize, invoked, now);
 
         self.cursors[index].newest = newest as u32;
         verdict

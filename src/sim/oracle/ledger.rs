@@ -3,8 +3,8 @@
 use edgelag_base::{Duration, KeyId, KeyMap, Time, Version};
 
 use super::commits::{Commit, CommitLog};
-use super::verdict::{Verdict, judge, newest_committed};
-use super::write_order::{Place, WriteOrder};
+use super::verdict::{Verdict, check, newest_committed};
+use super::write_order::{Ordinal, WriteOrder};
 
 /// Commit times of all versions of all keys so far.
 ///
@@ -55,26 +55,26 @@ impl Ledger {
         self.has_freed_too_early |= history.may_have_freed(stamp);
 
         let mut version = Version::new(stamp, absent);
-        while history.has(self.order.place(key, version)) {
+        while history.has(self.order.ordinal(key, version)) {
             version = Version::new(version.number() + 1, absent);
         }
 
-        let place = match history.newest_before(begun) {
+        let ordinal = match history.newest_before(begun) {
             Some(earlier) if earlier.anchor > version.number() => {
-                self.order.place_after(earlier, version)
+                self.order.ordinal_after(earlier, version)
             }
-            _ => Place::from_version(version),
+            _ => Ordinal::from_version(version),
         };
-        self.issue_at(key, place);
+        self.issue_at(key, ordinal);
         version
     }
 
     /// Issues the version with this place, such as one that another ledger has issued before.
-    pub(crate) fn issue_at(&mut self, key: KeyId, place: Place) {
-        self.order.insert(key, place);
+    pub(crate) fn issue_at(&mut self, key: KeyId, ordinal: Ordinal) {
+        self.order.insert(key, ordinal);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
-        self.has_freed_too_early |= history.may_have_freed(place.anchor);
-        history.insert(place);
+        self.has_freed_too_early |= history.may_have_freed(ordinal.anchor);
+        history.insert(ordinal);
     }
 
     /// The order of the versions so far.
@@ -145,13 +145,13 @@ impl Ledger {
     /// Versions that wrong clocks have discarded do not count.
     pub(crate) fn number_before(&self, key: KeyId, number: u32) -> u32 {
         match self.histories.get(key) {
-            Some(history) if !history.places.is_empty() => {
+            Some(history) if !history.ordinals.is_empty() => {
                 let earlier = history
-                    .places
-                    .partition_point(|place| place.anchor < number);
-                history.places[..earlier]
+                    .ordinals
+                    .partition_point(|ordinal| ordinal.anchor < number);
+                history.ordinals[..earlier]
                     .last()
-                    .map_or(0, |place| place.anchor)
+                    .map_or(0, |ordinal| ordinal.anchor)
             }
             _ => number.saturating_sub(1),
         }
@@ -171,7 +171,8 @@ impl Ledger {
         };
 
         let commits = history.log.commits();
-        (history.rank_of(Place::from_version(after))..history.rank_of(Place::from_version(up_to)))
+        (history.rank_of(Ordinal::from_version(after))
+            ..history.rank_of(Ordinal::from_version(up_to)))
             .filter(|&index| !history.is_discarded(index))
             .filter(|&index| !commits[index].is_pending())
             .map(|index| weight(commits[index].at))
@@ -193,7 +194,7 @@ impl Ledger {
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
     /// must know all commits up to `now`.
-    pub(crate) fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
+    pub(crate) fn check(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
         let Some(history) = self.histories.get(key) else {
             return Verdict::UNWRITTEN;
         };
@@ -209,7 +210,7 @@ impl Ledger {
 
         let commits = history.log.commits();
         let newest = newest_committed(commits, invoked, history.newest);
-        judge(commits, newest, returned, invoked, now)
+        check(commits, newest, returned, invoked, now)
     }
 
     /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
@@ -236,8 +237,8 @@ impl Ledger {
             });
         }
 
-        if !history.places.is_empty() {
-            history.places.drain(..count);
+        if !history.ordinals.is_empty() {
+            history.ordinals.drain(..count);
         }
         history.log.remove_first(count);
         history.newest -= count;
@@ -247,7 +248,7 @@ impl Ledger {
         Some(history.first_commit_after(0))
     }
 
-    /// Whether [`Ledger::judge`] would need a freed commit for a read of `version` that began at
+    /// Whether [`Ledger::check`] would need a freed commit for a read of `version` that began at
     /// `invoked`.
     #[inline]
     pub(crate) fn needs_freed(&self, key: KeyId, version: Version, invoked: Time) -> bool {
@@ -265,7 +266,7 @@ impl Ledger {
     /// Whether the version, or one with a greater number, may have been freed.
     pub(crate) fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
         let history = self.histories.get(key);
-        history.is_some_and(|it| it.freed > 0 && it.rank_of(Place::from_version(version)) == 0)
+        history.is_some_and(|it| it.freed > 0 && it.rank_of(Ordinal::from_version(version)) == 0)
     }
 
     /// The number of commits that have been freed.
@@ -290,7 +291,7 @@ impl Ledger {
 struct KeyHistory {
     /// The places of the versions in ascending order, if their numbers are timestamps. If the
     /// versions are simply numbered 1, 2, 3, …, the list stays empty.
-    places: Vec<Place>,
+    ordinals: Vec<Ordinal>,
     log: CommitLog,
     /// The rank of the newest committed version.
     newest: usize,
@@ -304,26 +305,26 @@ impl KeyHistory {
     /// The number of versions up to and including `version`.
     #[inline]
     fn rank(&self, order: &WriteOrder, key: KeyId, version: Version) -> usize {
-        if self.places.is_empty() {
+        if self.ordinals.is_empty() {
             version.number().saturating_sub(self.freed) as usize
         } else {
-            self.rank_of(order.place(key, version))
+            self.rank_of(order.ordinal(key, version))
         }
     }
 
     /// The number of versions up to and including a place.
-    fn rank_of(&self, place: Place) -> usize {
-        if self.places.is_empty() {
-            place.number.saturating_sub(self.freed) as usize
+    fn rank_of(&self, ordinal: Ordinal) -> usize {
+        if self.ordinals.is_empty() {
+            ordinal.number.saturating_sub(self.freed) as usize
         } else {
-            self.places.partition_point(|&other| other <= place)
+            self.ordinals.partition_point(|&other| other <= ordinal)
         }
     }
 
     /// The number of the version whose commit has this index.
     fn number_at(&self, index: usize) -> u32 {
-        let place = self.places.get(index);
-        place.map_or(self.freed + index as u32 + 1, |place| place.number)
+        let ordinal = self.ordinals.get(index);
+        ordinal.map_or(self.freed + index as u32 + 1, |ordinal| ordinal.number)
     }
 
     /// The earliest commit of a version with a greater rank.
@@ -336,30 +337,30 @@ impl KeyHistory {
     fn may_have_freed(&self, stamp: u32) -> bool {
         self.freed > 0
             && self
-                .places
+                .ordinals
                 .first()
                 .is_some_and(|first| stamp <= first.anchor)
     }
 
-    fn has(&self, place: Place) -> bool {
-        self.places.binary_search(&place).is_ok()
+    fn has(&self, ordinal: Ordinal) -> bool {
+        self.ordinals.binary_search(&ordinal).is_ok()
     }
 
     fn is_discarded(&self, index: usize) -> bool {
-        let place = self.places.get(index);
-        place.is_some_and(|place| place.superseded_by().is_some())
+        let ordinal = self.ordinals.get(index);
+        ordinal.is_some_and(|ordinal| ordinal.superseded_by().is_some())
     }
 
     /// The newest version that had committed before a time.
-    fn newest_before(&self, time: Time) -> Option<Place> {
+    fn newest_before(&self, time: Time) -> Option<Ordinal> {
         let just_before = time.earlier_by(Duration::from_nanos(1));
         let rank = newest_committed(self.log.commits(), just_before, self.newest);
-        Some(self.places[rank.checked_sub(1)?])
+        Some(self.ordinals[rank.checked_sub(1)?])
     }
 
-    fn insert(&mut self, place: Place) {
-        let index = self.places.partition_point(|&other| other < place);
-        self.places.insert(index, place);
+    fn insert(&mut self, ordinal: Ordinal) {
+        let index = self.ordinals.partition_point(|&other| other < ordinal);
+        self.ordinals.insert(index, ordinal);
         self.log.insert_pending(index);
         if index < self.newest {
             self.newest += 1;
@@ -390,14 +391,14 @@ mod tests {
         let between = ledger.issue_stamped(KEY, 20, false, at(0));
         assert!(ledger.is_superseded(KEY, between));
         assert!(!ledger.is_superseded(KEY, last));
-        assert_eq!(ledger.judge(KEY, first, at(6), at(6)).behind, 1);
+        assert_eq!(ledger.check(KEY, first, at(6), at(6)).behind, 1);
 
         ledger.commit(KEY, between, at(7));
-        let verdict = ledger.judge(KEY, first, at(7), at(7));
+        let verdict = ledger.check(KEY, first, at(7), at(7));
         assert_eq!(verdict.behind, 2);
         assert_eq!(verdict.first_missed, at(6));
-        assert_eq!(ledger.judge(KEY, between, at(7), at(7)).behind, 1);
-        assert_eq!(ledger.judge(KEY, last, at(7), at(7)).behind, 0);
+        assert_eq!(ledger.check(KEY, between, at(7), at(7)).behind, 1);
+        assert_eq!(ledger.check(KEY, last, at(7), at(7)).behind, 0);
 
         // The timestamp is taken, so the next one is used.
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(0)).number(), 21);
@@ -415,7 +416,7 @@ mod tests {
         };
         let versions = [write(30, 4), write(20, 6), write(10, 8), write(40, 10)];
 
-        let behind = |time| versions.map(|one| ledger.judge(KEY, one, at(time), at(20)).behind);
+        let behind = |time| versions.map(|one| ledger.check(KEY, one, at(time), at(20)).behind);
         assert_eq!(behind(9), [2, 1, 0, 0]);
         assert_eq!(behind(11), [3, 2, 1, 0]);
 
@@ -457,8 +458,8 @@ mod tests {
                 let needs_freed = garbage_collection.needs_freed(KEY, version, time);
                 assert_eq!(needs_freed, number < 4 || time < at(30));
                 if !needs_freed {
-                    let expected = ledger(is_stamped).judge(KEY, version, time, time);
-                    assert_eq!(garbage_collection.judge(KEY, version, time, time), expected);
+                    let expected = ledger(is_stamped).check(KEY, version, time, time);
+                    assert_eq!(garbage_collection.check(KEY, version, time, time), expected);
                 }
             }
         }
@@ -486,7 +487,7 @@ mod tests {
         let mut ledger = Ledger::default();
         let pending = ledger.issue(KEY, false);
 
-        let verdict = ledger.judge(KEY, pending, at(5), at(5));
+        let verdict = ledger.check(KEY, pending, at(5), at(5));
         assert!(verdict.ahead && !verdict.is_stale());
     }
 }

@@ -19,7 +19,7 @@ mod write_order;
 
 pub(crate) use causal::CausalLedger;
 pub(crate) use cause::cause;
-pub use cause::{AnswerSource, Cause};
+pub use cause::{Cause, ResponseSource};
 pub(crate) use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
 pub(crate) use ledger::{FreedVersion, Ledger};
@@ -28,5 +28,5 @@ pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violat
 pub use updates::KeptUpdates;
 pub(crate) use updates::{UpdateConflict, Updates};
 pub use verdict::Verdict;
-pub use write_order::Place;
+pub use write_order::Ordinal;
 pub(crate) use write_order::WriteOrder;

@@ -64,7 +64,7 @@ pub(super) fn newest_committed(commits: &[Commit], time: Time, guess: usize) -> 
 /// `newest` is the result of [`newest_committed`] for `invoked`. Commits after `now` may be known
 /// already and are ignored.
 #[inline]
-pub(super) fn judge(
+pub(super) fn check(
     commits: &[Commit],
     newest: usize,
     returned: usize,

@@ -11,7 +11,7 @@ use edgelag_base::{KeyId, Version};
 
 /// The place of a version among those of its key. A greater place is newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Place {
+pub struct Ordinal {
     /// The number of the version or, if it is discarded, that of the version that supersedes it.
     pub(super) anchor: u32,
     /// 0, or for discarded versions a count that ascends in the order of their arrival.
@@ -20,11 +20,11 @@ pub struct Place {
     pub(super) number: u32,
 }
 
-impl Place {
+impl Ordinal {
     /// The place of a version that is not discarded.
-    pub const fn from_version(version: Version) -> Place {
+    pub const fn from_version(version: Version) -> Ordinal {
         let number = version.number();
-        Place {
+        Ordinal {
             anchor: number,
             arrival: 0,
             number,
@@ -50,7 +50,7 @@ impl Place {
 #[derive(Clone, Debug, Default)]
 pub struct WriteOrder {
     /// The places of discarded versions, by key and number.
-    discarded: FxHashMap<(KeyId, u32), Place>,
+    discarded: FxHashMap<(KeyId, u32), Ordinal>,
 }
 
 impl WriteOrder {
@@ -62,14 +62,14 @@ impl WriteOrder {
 
     /// Where a version stands in the order of its key. Only discarded versions need a record.
     #[inline]
-    pub fn place(&self, key: KeyId, version: Version) -> Place {
+    pub fn ordinal(&self, key: KeyId, version: Version) -> Ordinal {
         let discarded = self.discarded.get(&(key, version.number()));
-        discarded.copied().unwrap_or(Place::from_version(version))
+        discarded.copied().unwrap_or(Ordinal::from_version(version))
     }
 
     /// A place for a new version that the version at `superseding` makes replicas discard.
-    pub(super) fn place_after(&self, superseding: Place, version: Version) -> Place {
-        Place {
+    pub(super) fn ordinal_after(&self, superseding: Ordinal, version: Version) -> Ordinal {
+        Ordinal {
             anchor: superseding.anchor,
             arrival: self.discarded.len() as u32 + 1,
             number: version.number(),
@@ -77,9 +77,9 @@ impl WriteOrder {
     }
 
     /// Adds a version of a key.
-    pub(super) fn insert(&mut self, key: KeyId, place: Place) {
-        if place.superseded_by().is_some() {
-            self.discarded.insert((key, place.number), place);
+    pub(super) fn insert(&mut self, key: KeyId, ordinal: Ordinal) {
+        if ordinal.superseded_by().is_some() {
+            self.discarded.insert((key, ordinal.number), ordinal);
         }
     }
 }

@@ -66,7 +66,7 @@ impl ReplicaGroup<'_> {
         now: Time,
     ) {
         let ledger = self.commits.ledger();
-        ledger.issue_at(key, source.commits.place(key, version));
+        ledger.issue_at(key, source.commits.ordinal(key, version));
         ledger.commit(key, version, now);
 
         let expires = source.expiry(key, version);

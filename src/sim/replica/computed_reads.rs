@@ -30,7 +30,7 @@ pub(crate) struct ReadOutcome {
 
 /// A replica's answer to a read.
 #[derive(Clone, Copy, Debug)]
-struct ReplicaAnswer {
+struct ReplicaResponse {
     /// When it reaches the coordinator.
     arrives: Time,
     /// When the replica reads its version.
@@ -64,10 +64,10 @@ impl ReplicaHandler<'_, '_> {
             .computed
             .pending
             .insert((read.requester, outcome.snapshot));
-        let rank = priority::rank_of_answer(rank);
+        let rank = priority::rank_of_response(rank);
         self.context.at_ranked(
             outcome.answered,
-            priority::unless_probe(priority::READ_ANSWER, read.request.is_probe),
+            priority::unless_probe(priority::READ_RESPONSE, read.request.is_probe),
             rank,
             Event::ComputedRead(id),
         );
@@ -79,7 +79,7 @@ impl ReplicaHandler<'_, '_> {
 pub(crate) struct ComputedReads {
     pending: IdSlab<ComputedReadId, (Requester, Snapshot)>,
     /// A reusable buffer.
-    answers: Vec<ReplicaAnswer>,
+    responses: Vec<ReplicaResponse>,
 }
 
 impl ComputedReads {
@@ -101,10 +101,10 @@ impl ComputedReads {
         let coordinator = route.coordinator();
         let (up, down) = coordinator_delays(trial, request, coordinator);
 
-        let answers = &mut self.answers;
-        answers.clear();
+        let responses = &mut self.responses;
+        responses.clear();
         let needed = route.for_each_asked(|replica| {
-            answers.push(ask_replica(
+            responses.push(ask_replica(
                 trial,
                 request,
                 coordinator,
@@ -113,9 +113,9 @@ impl ComputedReads {
             ));
         });
         // Stable, because answers of the same instant arrive in the order of their requests.
-        answers.sort_by_key(|answer| (answer.arrives, answer.read_at));
+        responses.sort_by_key(|response| (response.arrives, response.read_at));
 
-        let (last, earlier) = answers[..usize::from(needed)]
+        let (last, earlier) = responses[..usize::from(needed)]
             .split_last()
             .expect("a read waits for at least one replica");
 
@@ -123,9 +123,9 @@ impl ComputedReads {
         let replicas = &group.replicas;
         let mut version = replicas.read(last.replica, request.key, last.read_at);
         let mut read_at = last.read_at;
-        for answer in earlier {
-            version = version.max(replicas.read(answer.replica, request.key, answer.read_at));
-            read_at = read_at.min(answer.read_at);
+        for response in earlier {
+            version = version.max(replicas.read(response.replica, request.key, response.read_at));
+            read_at = read_at.min(response.read_at);
         }
 
         ReadOutcome {
@@ -152,7 +152,7 @@ fn coordinator_delays(
 
     let up_stream = Purpose::CoordinatorUp.of(rng_stream);
     let down_stream = trial
-        .answer_purpose(Purpose::CoordinatorDown, Leg::Response, coordinator, from)
+        .response_purpose(Purpose::CoordinatorDown, Leg::Response, coordinator, from)
         .of(rng_stream);
 
     let up = trial.hop(Leg::Request, from, coordinator, up_stream);
@@ -168,10 +168,10 @@ fn ask_replica(
     coordinator: LocationIx,
     replica: ReplicaIx,
     sent: Time,
-) -> ReplicaAnswer {
+) -> ReplicaResponse {
     let spec = &trial.case.namespaces[request.namespace];
     if spec.policy.read_path() == ReadPath::Local {
-        return ReplicaAnswer {
+        return ReplicaResponse {
             arrives: sent,
             read_at: sent,
             replica,
@@ -181,7 +181,7 @@ fn ask_replica(
     let stream = request.rng_stream;
     let there = trial.delay_to_replica(spec, Leg::ReadRequest, coordinator, replica, stream);
     let back = trial.delay_from_replica(spec, Leg::ReadResponse, replica, coordinator, stream);
-    ReplicaAnswer {
+    ReplicaResponse {
         arrives: sent + there + back,
         read_at: sent + there,
         replica,

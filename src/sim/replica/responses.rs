@@ -76,7 +76,7 @@ impl ReplicaHandler<'_, '_> {
         let stream = self
             .context
             .trial
-            .answer_purpose(Purpose::CoordinatorDown, Leg::Response, ends.from, ends.to)
+            .response_purpose(Purpose::CoordinatorDown, Leg::Response, ends.from, ends.to)
             .of(subject.rng_stream);
         let delay = self.context.reply_delay(subject.namespace, ends, stream);
 
@@ -97,7 +97,7 @@ impl ReplicaHandler<'_, '_> {
             (ExchangeKind::Read, _) => {
                 let at = self.context.now() + delay.unwrap_or_default();
                 let priority = running.priority();
-                let rank = priority::rank_of_answer(running.rank);
+                let rank = priority::rank_of_response(running.rank);
                 let event = Event::AtRequester(self.exchanges.hold(id));
                 self.context.at_ranked(at, priority, rank, event);
             }

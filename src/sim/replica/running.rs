@@ -112,7 +112,7 @@ impl RunningExchange {
     #[inline]
     pub(super) fn priority(&self) -> Priority {
         match self.exchange.kind {
-            ExchangeKind::Read => priority::unless_probe(priority::READ_ANSWER, self.is_probe),
+            ExchangeKind::Read => priority::unless_probe(priority::READ_RESPONSE, self.is_probe),
             ExchangeKind::Write => priority::WRITE,
         }
     }

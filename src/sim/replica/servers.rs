@@ -261,7 +261,7 @@ impl ReplicaHandler<'_, '_> {
 
         let to_requester = Endpoints::new(coordinator, running.from);
         let rng_stream = trial
-            .answer_purpose(
+            .response_purpose(
                 Purpose::CoordinatorDown,
                 Leg::Response,
                 coordinator,

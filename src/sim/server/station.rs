@@ -17,7 +17,7 @@ use crate::event_queue::Priority;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::server::demand::StationDemand;
 use crate::server::link::Link;
 use crate::trial::Trial;
@@ -47,7 +47,7 @@ pub(crate) enum Job {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CacheJob {
     /// A cache serves a hit.
-    Hit(Waiter, Snapshot, AnswerSource),
+    Hit(Waiter, Snapshot, ResponseSource),
     /// A cache stores the result of a fetch.
     Fill(FetchId, Snapshot),
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::{Duration, Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Time, Version};
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
 
 use crate::oracle::{
-    Cause, ClientId, Place, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
+    Cause, ClientId, Ordinal, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
 };
 
 /// The operations of one trial in order of their start, except that a retry is recorded when the
@@ -21,7 +21,7 @@ pub struct History {
     /// The order of writes in each namespace. Where it is missing, it is that of the versions.
     pub orders: Vec<WriteOrder>,
     /// The measured flows that broke, in the order of their end. The history of one key has none.
-    pub broken_flows: Vec<BrokenFlow>,
+    pub failed_flows: Vec<FailedFlow>,
     /// For each record of a sampled trial, see [`History::weight`]; empty for other trials.
     pub weights: Vec<u64>,
 }
@@ -249,11 +249,11 @@ impl Record {
 
 /// A measured flow that broke. Of steps with several keys, it has the key that broke it.
 #[derive(Clone, Debug)]
-pub struct BrokenFlow {
+pub struct FailedFlow {
     /// Its position in the case.
     pub flow: FlowIx,
     /// Why it broke.
-    pub cause: Break,
+    pub cause: FlowFailure,
     /// For how many flows it stands; 1 unless the trial is sampled.
     pub weight: u64,
     /// The attempts at each step, up to the step that broke. No list is empty. If the client has
@@ -277,7 +277,7 @@ pub struct ChangeVersions {
     pub of_last_key: Vec<Version>,
 }
 
-impl BrokenFlow {
+impl FailedFlow {
     /// The position of the step that broke, from 0.
     pub fn last_step(&self) -> usize {
         self.attempts.len() - 1
@@ -331,10 +331,10 @@ impl History {
     }
 
     /// The place of an operation's version in the order of writes, by which reads are judged.
-    pub fn place(&self, record: &Record) -> Place {
+    pub fn ordinal(&self, record: &Record) -> Ordinal {
         match self.orders.get(record.namespace.index()) {
-            Some(order) => order.place(record.key, record.version()),
-            None => Place::from_version(record.version()),
+            Some(order) => order.ordinal(record.key, record.version()),
+            None => Ordinal::from_version(record.version()),
         }
     }
 
@@ -344,7 +344,7 @@ impl History {
         let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
         for (namespace, indices) in self.by_namespace() {
             if self.is_ordered(namespace) {
-                self.judge_by_order(namespace, indices, &mut all);
+                self.check_by_order(namespace, indices, &mut all);
             }
         }
         all
@@ -366,7 +366,7 @@ impl History {
 
     /// Judges the operations of a namespace whose versions have one order. `indices` are those of
     /// its records, and `violations` has the order of all records.
-    fn judge_by_order(
+    fn check_by_order(
         &self,
         namespace: NamespaceIx,
         mut indices: Vec<usize>,
@@ -387,7 +387,7 @@ impl History {
         // counts. A read violates one if it misses what is newer in real time.
         let order = self.orders.get(namespace.index());
         if order.is_some_and(WriteOrder::has_discarded) {
-            self.rank_by_place(&indices, &mut operations);
+            self.rank_by_ordinal(&indices, &mut operations);
             for (&index, violated) in indices.iter().zip(find_violations(&operations)) {
                 if !self.records[index].writes() {
                     violations[index] = violated;
@@ -397,14 +397,14 @@ impl History {
     }
 
     /// Ranks the operations of the records at these indices in the order of writes.
-    fn rank_by_place(&self, indices: &[usize], operations: &mut [SessionOp]) {
-        let place_at = |&index: &usize| self.place(&self.records[index]);
-        let mut places: Vec<Place> = indices.iter().map(place_at).collect();
-        places.push(Place::from_version(Version::present(0)));
-        places.sort_unstable();
+    fn rank_by_ordinal(&self, indices: &[usize], operations: &mut [SessionOp]) {
+        let ordinal_at = |&index: &usize| self.ordinal(&self.records[index]);
+        let mut ordinals: Vec<Ordinal> = indices.iter().map(ordinal_at).collect();
+        ordinals.push(Ordinal::from_version(Version::present(0)));
+        ordinals.sort_unstable();
 
-        for (place, operation) in indices.iter().map(place_at).zip(operations) {
-            operation.rank = places.partition_point(|&other| other < place) as u32;
+        for (ordinal, operation) in indices.iter().map(ordinal_at).zip(operations) {
+            operation.rank = ordinals.partition_point(|&other| other < ordinal) as u32;
         }
     }
 }

@@ -23,7 +23,7 @@ pub(super) const BY_INCLUSION: [Guarantee; 2] =
 
 /// Judges each answered read among the records of a namespace, which have these indices. Stores the
 /// guarantees that it violated in `violations`, which has the order of the history.
-pub(super) fn judge_by_inclusion(
+pub(super) fn check_by_inclusion(
     history: &History,
     of_namespace: &[usize],
     replicas: &mut Replicas,

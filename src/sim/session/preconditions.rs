@@ -25,9 +25,9 @@ use crate::session::history::{History, Record, Status};
 /// When each session first wrote a key, or read a write.
 #[derive(Default)]
 pub(super) struct Preconditions {
-    writes_by_key: FirstAnswers<(Session, KeyId)>,
-    reads_by_key: FirstAnswers<(Session, KeyId)>,
-    reads: FirstAnswers<Session>,
+    writes_by_key: FirstResponses<(Session, KeyId)>,
+    reads_by_key: FirstResponses<(Session, KeyId)>,
+    reads: FirstResponses<Session>,
 }
 
 impl Preconditions {
@@ -39,15 +39,15 @@ impl Preconditions {
             }
 
             let session = Session::from_record(record);
-            let answer = Moment {
+            let response = Moment {
                 time: record.ended(),
                 index,
             };
             if record.writes() {
-                first.writes_by_key.add((session, record.key), answer);
+                first.writes_by_key.add((session, record.key), response);
             } else {
-                first.reads_by_key.add((session, record.key), answer);
-                first.reads.add(session, answer);
+                first.reads_by_key.add((session, record.key), response);
+                first.reads.add(session, response);
             }
         }
         first
@@ -105,22 +105,22 @@ struct Moment {
 }
 
 /// The earliest answer in each group of operations.
-struct FirstAnswers<Group>(FxHashMap<Group, Moment>);
+struct FirstResponses<Group>(FxHashMap<Group, Moment>);
 
-impl<Group> Default for FirstAnswers<Group> {
+impl<Group> Default for FirstResponses<Group> {
     fn default() -> Self {
-        FirstAnswers(FxHashMap::default())
+        FirstResponses(FxHashMap::default())
     }
 }
 
-impl<Group: Eq + Hash> FirstAnswers<Group> {
-    fn add(&mut self, group: Group, answer: Moment) {
-        let first = self.0.entry(group).or_insert(answer);
-        *first = answer.min(*first);
+impl<Group: Eq + Hash> FirstResponses<Group> {
+    fn add(&mut self, group: Group, response: Moment) {
+        let first = self.0.entry(group).or_insert(response);
+        *first = response.min(*first);
     }
 
     /// Whether an operation of the group had been answered before `start`.
     fn precedes(&self, group: &Group, start: Moment) -> bool {
-        self.0.get(group).is_some_and(|&answer| answer < start)
+        self.0.get(group).is_some_and(|&response| response < start)
     }
 }

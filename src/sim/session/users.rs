@@ -169,20 +169,20 @@ impl Users {
     }
 
     /// A user receives the answer to a read or a write that has succeeded.
-    pub(super) fn receive(&mut self, answer: &Record) {
-        if answer.kind != OpKind::Read
-            && let Some(window) = self.primary_after_write[answer.client.population]
+    pub(super) fn receive(&mut self, response: &Record) {
+        if response.kind != OpKind::Read
+            && let Some(window) = self.primary_after_write[response.client.population]
         {
             self.primary_until
-                .insert(answer.client, answer.ended() + window);
+                .insert(response.client, response.ended() + window);
         }
 
         if self.keeps_tokens {
             let seen = self
                 .seen
-                .entry((answer.client, answer.namespace, answer.key));
-            let seen = seen.or_insert(answer.version());
-            *seen = answer.version().max(*seen);
+                .entry((response.client, response.namespace, response.key));
+            let seen = seen.or_insert(response.version());
+            *seen = response.version().max(*seen);
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::group::ReplicaGroup;
 use crate::meter::Meter;
 use crate::oracle::Guarantee;
 use crate::session::history::{History, Record, Status};
-use crate::session::inclusion::{BY_INCLUSION, judge_by_inclusion};
+use crate::session::inclusion::{BY_INCLUSION, check_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::trial::Trial;
 
@@ -27,7 +27,7 @@ pub(crate) fn count_session_violations(
     for (namespace, indices) in history.by_namespace() {
         if !history.is_ordered(namespace) {
             let replicas = &mut groups[namespace].replicas;
-            judge_by_inclusion(history, &indices, replicas, &mut violations);
+            check_by_inclusion(history, &indices, replicas, &mut violations);
         }
     }
     let preconditions = Preconditions::from_history(history);
@@ -46,7 +46,7 @@ pub(crate) fn count_session_violations(
         } else {
             &mut sessions.reads
         };
-        for &guarantee in judged_guarantees(case, history, record) {
+        for &guarantee in checked_guarantees(case, history, record) {
             // A violation always counts, in whichever order the operations of one instant are.
             if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
                 counts.count(guarantee, violated, weight_of(record));
@@ -60,7 +60,7 @@ fn is_counted(case: &Case, record: &Record) -> bool {
     record.measured && record.status() == Status::Done && clients.sessions.is_some()
 }
 
-fn judged_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
+fn checked_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
     // A read violates the other two because of reads of other keys, which a sample lacks.
     if case.sample.is_some() && !record.writes() {
         &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]

@@ -4,7 +4,7 @@ use edgelag_base::{Failure, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_model::cache::{Snapshot, Tier};
 use edgelag_model::replication::Message;
 
-use crate::oracle::{AnswerSource, Loss, Verdict};
+use crate::oracle::{Loss, ResponseSource, Verdict};
 
 /// The identity of a request: an operation of a client, or a refresh in the background. All fetches
 /// and messages that the request causes have the same identity. It does not change when the trial
@@ -41,7 +41,7 @@ pub enum StepKind {
         /// When the read began.
         begun: Time,
         /// How the read was answered.
-        source: AnswerSource,
+        source: ResponseSource,
         /// The version that it returns, and when that was read from a replica.
         snapshot: Snapshot,
         /// Whether that version was stale.

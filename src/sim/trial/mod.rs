@@ -201,21 +201,21 @@ impl<'a> Trial<'a> {
     /// The purpose of the draw for the delay of an answer: that of its request, if both take half
     /// of one round trip.
     #[inline]
-    pub(crate) fn answer_purpose(
+    pub(crate) fn response_purpose(
         &self,
-        answer: Purpose,
+        response: Purpose,
         leg: Leg,
         from: LocationIx,
         to: LocationIx,
     ) -> Purpose {
         if !self.network.halves_round_trips(leg, to, from) {
-            return answer;
+            return response;
         }
-        match answer {
+        match response {
             Purpose::CoordinatorDown => Purpose::CoordinatorUp,
             Purpose::UpperDown => Purpose::UpperUp,
             Purpose::FromReplica => Purpose::ToReplica,
-            _ => answer,
+            _ => response,
         }
     }
 
@@ -245,7 +245,7 @@ impl<'a> Trial<'a> {
         exchange: RngStream,
     ) -> Duration {
         let at = namespace.placement.at[replica];
-        let purpose = self.answer_purpose(Purpose::FromReplica, leg, at, coordinator);
+        let purpose = self.response_purpose(Purpose::FromReplica, leg, at, coordinator);
         let rng_stream = purpose.nth(exchange, replica.0);
         self.network.delay(leg, at, coordinator, rng_stream)
     }

@@ -44,7 +44,7 @@ impl World<'_> {
             .collect();
         let flows = &mut self.clients.flows;
         if let Some(log) = flows.log.take() {
-            history.broken_flows = log.into_broken_flows(&flows.changes, &history.records);
+            history.failed_flows = log.into_failed_flows(&flows.changes, &history.records);
         }
         history
     }

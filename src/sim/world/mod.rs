@@ -217,7 +217,7 @@ impl World<'_> {
             return false;
         };
 
-        if priority >= priority::READ_ANSWER {
+        if priority >= priority::READ_RESPONSE {
             self.context.reads_begun = at;
         }
         if is_arrival_first {

@@ -11,7 +11,7 @@ use crate::effect::{Commit, Effect};
 use crate::event::{Event, Requester};
 use crate::hold::Hold;
 use crate::observer::{Observers, View};
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::replica::ReplicaHandler;
 use crate::request_record::WriteTags;
 use crate::requests::StartedWrite;
@@ -176,7 +176,7 @@ impl World<'_> {
     #[inline]
     fn route_result(&mut self, requester: Requester, result: Snapshot) {
         match requester {
-            Requester::Read(op) => self.clients().respond(op, result, AnswerSource::Fetched),
+            Requester::Read(op) => self.clients().respond(op, result, ResponseSource::Fetched),
             Requester::Write(op) => self
                 .caches(self.clients.namespace_of(op))
                 .acknowledge(op, result),

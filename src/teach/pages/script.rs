@@ -30,7 +30,7 @@ const MODULES: &[(&str, &str)] = modules![
     "catch/scenes/draw.js",
     "catch/scenes/end.js",
     "catch/scenes/keep.js",
-    "catch/scenes/mend.js",
+    "catch/scenes/heal.js",
     "catch/scenes/rain.js",
     "catch/scenes/why.js",
     "catch/scenes/you.js",

@@ -35,7 +35,7 @@ pub(crate) struct TextError {
     help: Vec<String>,
     /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the
     /// error is in another text.
-    place: Option<[usize; 2]>,
+    span: Option<[usize; 2]>,
 }
 
 pub(crate) fn check(scenario: &ScenarioText) -> Checked {
@@ -66,7 +66,7 @@ impl Overview {
 impl TextError {
     /// `file` is the name that `sources` have for the text of the page.
     fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> TextError {
-        let place = match sources.locate(&error.primary.place) {
+        let span = match sources.locate(&error.primary.span) {
             Some(located) if located.name == file => {
                 let ends = [located.range.start, located.range.end];
                 Some(ends.map(|end| located.text[..end].encode_utf16().count()))
@@ -78,7 +78,7 @@ impl TextError {
             message: error.message.clone(),
             label: error.primary.text.clone().unwrap_or_default(),
             help: error.help.clone(),
-            place,
+            span,
         }
     }
 }

@@ -21,7 +21,7 @@ use edgelag_base::Bytes;
 
 use error::RequestError;
 pub use lessons::{
-    Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit, lessons,
+    Choice, Control, Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit, lessons,
     theory_rows,
 };
 pub use library::{Library, library};

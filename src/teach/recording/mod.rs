@@ -5,18 +5,18 @@
 //! [`Recording::locations`].
 
 mod faults;
+mod locations;
 mod messages;
 mod operations;
 mod period;
-mod places;
 mod stores;
 mod story;
 
 pub use faults::RecordedFault;
+pub use locations::Location;
+pub(crate) use locations::city;
 pub use messages::{MessageKind, RecordedMessage};
 pub use operations::RecordedOperation;
-pub use places::Place;
-pub(crate) use places::city;
 pub use stores::{Held, Store, StoreKind};
 
 use serde::Serialize;
@@ -54,7 +54,7 @@ pub struct Recording {
     /// Whether the recording ends early, because it has [`MAX_STEPS`] steps.
     pub is_cut: bool,
     /// All locations of the case.
-    pub locations: Vec<Place>,
+    pub locations: Vec<Location>,
     /// The replicas, and all caches that held the key.
     pub stores: Vec<Store>,
     /// The messages between different locations, in the order of sending.
@@ -202,7 +202,7 @@ impl Recording {
             from_ns: period.from.signed_nanos(),
             until_ns: period.until.signed_nanos(),
             is_cut: cut.is_some(),
-            locations: places::places(case, story.namespace),
+            locations: locations::locations(case, story.namespace),
             stores: stores::stores(&case.namespaces[story.namespace], steps, period),
             messages,
             operations,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use edgelag_base::{Failure, LocationIx, Time, Version};
-use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::oracle::{Cause, ResponseSource};
 use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
 
 use super::messages::RequestNumbers;
@@ -57,7 +57,7 @@ struct ReadIdentity {
 /// What only the trace knows about a read.
 struct TracedRead {
     request: RequestTrace,
-    source: AnswerSource,
+    source: ResponseSource,
 }
 
 /// The operations of a trace, by what the history knows about them.
@@ -184,12 +184,12 @@ impl RecordedOperation {
 }
 
 /// How a read was answered, for scripts.
-const fn source_name(source: AnswerSource) -> &'static str {
+const fn source_name(source: ResponseSource) -> &'static str {
     match source {
-        AnswerSource::Hit => "hit",
-        AnswerSource::Revalidating => "revalidating",
-        AnswerSource::Coalesced => "coalesced",
-        AnswerSource::Fetched => "fetched",
-        AnswerSource::StaleIfError => "stale_if_error",
+        ResponseSource::Hit => "hit",
+        ResponseSource::Revalidating => "revalidating",
+        ResponseSource::Coalesced => "coalesced",
+        ResponseSource::Fetched => "fetched",
+        ResponseSource::StaleIfError => "stale_if_error",
     }
 }

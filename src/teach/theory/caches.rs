@@ -2,7 +2,7 @@
 
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_experiment::Scope;
-use edgelag_model::case::{Break, Case, Flow, Measure, MetricName};
+use edgelag_model::case::{Case, Flow, FlowFailure, Measure, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::cycles::{Cycle, EdgeCaches};
@@ -145,7 +145,7 @@ fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
 
     Some(Expected {
         scope: Scope::for_flow(&flow.name),
-        measure: Measure::flow_failures_by(Break::ReadYourWrites),
+        measure: Measure::flow_failures_by(FlowFailure::ReadYourWrites),
         value: stale / all,
         formula: MISSED_OWN,
     })

@@ -136,7 +136,7 @@ for (const screen of SCREENS) {
 
 // Expected: cities.toml has no purges, so the first thing to move is a request from a city.
 test("a picture travels only after a request", async (t) => {
-  const game = await Game.open(t, "#mend", { endlessMotion: true });
+  const game = await Game.open(t, "#heal", { endlessMotion: true });
   await game.assertSays("Paris sends nothing by itself.");
   assert.equal(await game.count(".flying"), 0);
 

@@ -146,7 +146,7 @@ test("each scene has a URL", async (t) => {
     keep: "60 seconds",
     why: "Tap any cat.",
     cable: "Swipe",
-    mend: "Tokyo must ask.",
+    heal: "Tokyo must ask.",
     you: "like Workers KV",
     end: "You caught",
   };

@@ -73,16 +73,16 @@ export function findFaults(screenWidth) {
   /** Each value of each table, with the words of its row and its column. */
   function tableValues() {
     const values = [];
-    for (const table of all("#table table, #all-figures table")) {
+    for (const table of all("#table table, #all-metrics table")) {
       // A grid has its metric in the corner.
       const corner = words(table.querySelector(".headings td"));
       const headings = all(".headings th", table).map(words);
       for (const row of all("tbody tr", table)) {
         for (const [column, cell] of all("td", row).entries()) {
           const name = words(row.querySelector("bdi"));
-          const place = `${corner} ${name} / ${headings[column]}`.toLowerCase();
+          const heading = `${corner} ${name} / ${headings[column]}`.toLowerCase();
           values.push({
-            place,
+            heading,
             text: words(cell.querySelector("span")),
           });
         }
@@ -93,7 +93,7 @@ export function findFaults(screenWidth) {
 
   const QUANTITY = String.raw`<?\d[\d,.]*(?:%| ms| s| min| h)(?![a-z])`;
 
-  /** How sentences and charts name a figure with its value, by the end of its label in tables. */
+  /** How sentences and charts name a metric with its value, by the end of its label in tables. */
   const PHRASES = {
     "stale reads": [`(${QUANTITY}) of reads are stale`, `stale reads (${QUANTITY})`],
     "max staleness": [`for up to (${QUANTITY})`, `max staleness (${QUANTITY})`],
@@ -104,16 +104,16 @@ export function findFaults(screenWidth) {
     p99: [`p99:? (${QUANTITY})`],
   };
 
-  /** The two tables agree, and a figure in a sentence or a chart has a value that they have. */
+  /** The two tables agree, and a metric in a sentence or a chart has a value that they have. */
   function checkValues() {
     const values = tableValues();
     const bare = (text) => text.match(/<?\d[\d,.]*(%| [a-z]+)?/)?.[0] ?? text;
 
     const seen = new Map();
-    for (const { place, text } of values) {
-      if (seen.has(place) && seen.get(place) !== bare(text))
-        faults.add(`${place} is ${seen.get(place)} and ${text}`);
-      seen.set(place, bare(text));
+    for (const { heading, text } of values) {
+      if (seen.has(heading) && seen.get(heading) !== bare(text))
+        faults.add(`${heading} is ${seen.get(heading)} and ${text}`);
+      seen.set(heading, bare(text));
     }
 
     const tiles = all(".tiles li").map((it) => [...it.children].map(words).join(" ").toLowerCase());
@@ -123,19 +123,19 @@ export function findFaults(screenWidth) {
     ];
 
     // Without all metrics, or with a fault, the tables may lack the values of a distribution.
-    if (document.querySelector("#all-figures") && !document.querySelector(".periods"))
+    if (document.querySelector("#all-metrics") && !document.querySelector(".periods"))
       prose.push(...all(".chart text").map(words));
 
-    for (const [figure, phrases] of Object.entries(PHRASES)) {
+    for (const [metric, phrases] of Object.entries(PHRASES)) {
       const known = values
-        .filter(({ place }) => place.includes(figure))
+        .filter(({ heading }) => heading.includes(metric))
         .map(({ text }) => bare(text));
       for (const text of prose) {
         for (const [, value] of phrases.flatMap((phrase) => [
           ...text.matchAll(new RegExp(phrase, "g")),
         ])) {
           if (!known.includes(value))
-            faults.add(`no table has ${figure} ${value}, as in "${text}"`);
+            faults.add(`no table has ${metric} ${value}, as in "${text}"`);
         }
       }
     }

@@ -117,7 +117,7 @@ fn other_files_are_refused() {
 /// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from
 /// another. Each key is used four times, so all are equally popular.
 #[test]
-fn logs_have_traffic_by_place_and_keys() {
+fn logs_have_traffic_by_location_and_keys() {
     let mut log = String::new();
     for request in 0..400 {
         let address = if request % 4 == 0 {
@@ -156,7 +156,7 @@ fn logs_have_traffic_by_place_and_keys() {
 
     assert_text(
         text,
-        stored("calibrate/logs_have_traffic_by_place_and_keys"),
+        stored("calibrate/logs_have_traffic_by_location_and_keys"),
     );
 }
 

@@ -10,24 +10,24 @@ use crate::edgelag::Folder;
 fn a_cost_of_zero_is_explained() {
     let folder = Folder::empty().file("shop.toml", SHOP);
     let command = "run shop.toml --on d1-replicas,dynamodb-mrec";
-    let answer = folder.edgelag(command).run().exits(0).stdout();
+    let summary = folder.edgelag(command).run().exits(0).stdout();
 
     assert!(
-        answer.contains("within the plan's allowance, and its fee is excluded for D1 replicas"),
-        "{answer}"
+        summary.contains("within the plan's allowance, and its fee is excluded for D1 replicas"),
+        "{summary}"
     );
 }
 
 #[test]
 fn an_exceeded_limit_names_its_namespace() {
     let folder = Folder::empty().file("shop.toml", SHOP);
-    let answer = folder
+    let summary = folder
         .edgelag("run shop.toml --on etcd,cloudfront-kvs")
         .run()
         .stdout();
     assert!(
-        answer.contains(r#"20 MB of values in "settings""#),
-        "{answer}"
+        summary.contains(r#"20 MB of values in "settings""#),
+        "{summary}"
     );
 }
 

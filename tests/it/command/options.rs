@@ -58,19 +58,19 @@ error: 2 keys end with `ttl`
 /// Workers KV accepts no TTL below 30 s, and its preset refreshes entries 10 s before they expire.
 #[test]
 fn a_ttl_below_the_minimum_is_a_row_that_is_not_allowed() {
-    let answer = Folder::empty()
+    let summary = Folder::empty()
         .file("s.toml", WORKLOAD)
         .edgelag("run s.toml --on workers-kv --vary ttl=5s,30s,60s")
         .run()
         .exits(0)
         .stdout();
 
-    let forbidden: Vec<&str> = answer
+    let forbidden: Vec<&str> = summary
         .lines()
         .filter(|line| line.starts_with("✗ TTL"))
         .collect();
-    assert_eq!(forbidden.len(), 1, "{answer}");
-    assert!(forbidden[0].starts_with("✗ TTL 5 s"), "{answer}");
+    assert_eq!(forbidden.len(), 1, "{summary}");
+    assert!(forbidden[0].starts_with("✗ TTL 5 s"), "{summary}");
 }
 
 #[test]

@@ -12,8 +12,8 @@ use crate::edgelag::Folder;
 fn varied_steps_have_short_names() {
     let folder = Folder::empty().file("s.toml", UNCACHED_SITE);
     let ran = folder.edgelag("run s.toml --vary keep=0s,10s -o out").run();
-    let answer = ran.exits(0).stdout();
-    assert!(answer.contains("keep 10 s"), "{answer}");
+    let summary = ran.exits(0).stdout();
+    assert!(summary.contains("keep 10 s"), "{summary}");
 
     let ran = folder
         .edgelag("check s.toml --resolved --set keep=5s")
@@ -129,7 +129,7 @@ fn a_scenario_without_steps_has_no_client_to_select() {
 }
 
 #[test]
-fn the_page_of_a_run_shows_a_broken_flow() {
+fn the_page_of_a_run_shows_a_failed_flow() {
     let folder = Folder::empty().file("d.toml", DEPLOYMENT);
     folder.edgelag("run d.toml -q -o out").run().exits(0);
     assert_says(

@@ -1,4 +1,4 @@
 //! What the commands say about flows.
 
-mod answer;
 mod commands;
+mod summary;

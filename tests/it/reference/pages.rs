@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use edgelag_model::case::{Better, Independent, METRICS, Metric, Stat};
+use edgelag_model::case::{Better, Independent, METRICS, MetricDefinition, Stat};
 use edgelag_report::TABLES;
 
 use crate::edgelag::Folder;
@@ -150,7 +150,7 @@ pub(super) fn metrics() -> String {
             Independent::Changes => "changes",
         };
 
-        let Metric {
+        let MetricDefinition {
             name,
             meaning,
             unit,
@@ -190,7 +190,7 @@ fn listed(stats: &[Stat]) -> String {
 }
 
 /// The statistics of a metric, and those at single locations if they differ.
-fn stats(metric: &Metric) -> String {
+fn stats(metric: &MetricDefinition) -> String {
     match (metric.stats, metric.at_locations) {
         (all, at) if all == at => listed(all),
         (all, []) => format!("{}; not by location", listed(all)),

@@ -26,7 +26,7 @@ fn section(number: usize, lesson: &Lesson) -> String {
         "\n## {number}. {title}\n\n\
          {minutes} minutes.\n\n\
          **Question:** {question}\n\n\
-         **Answer:** {answer}\n\n\
+         **Answer:** {summary}\n\n\
          **Common wrong answers:**\n\n{mistakes}\n\
          {moments}\
          **A solution of the task:**\n\n{solution}\n\
@@ -36,30 +36,30 @@ fn section(number: usize, lesson: &Lesson) -> String {
         minutes = lesson.minutes,
         guarantee = lesson.guarantee.trim(),
         question = lesson.question.trim(),
-        answer = answer(lesson),
+        summary = summary(lesson),
         mistakes = mistakes(&lesson.prediction),
         solution = solution(lesson),
         discussion = lesson.teacher.trim(),
     )
 }
 
-/// The right option if there are any, and the figure.
-fn answer(lesson: &Lesson) -> String {
-    let figure = &lesson.figure;
-    let sentence = format!("{} {}", figure.text(), figure.label);
+/// The right option if there are any, and the result.
+fn summary(lesson: &Lesson) -> String {
+    let result = &lesson.result;
+    let sentence = format!("{} {}", result.text(), result.label);
     let Prediction::Choice(options) = &lesson.prediction else {
         return sentence;
     };
 
     let right = options.iter().find(|it| it.wrong_because.is_none());
     match right {
-        Some(option) if option.text != figure.text() => format!("{} {sentence}", option.text),
+        Some(option) if option.text != result.text() => format!("{} {sentence}", option.text),
         _ => sentence,
     }
 }
 
-fn wrong_answer(answer: &str, reason: &str) -> String {
-    format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
+fn wrong_answer(summary: &str, reason: &str) -> String {
+    format!("- *{summary}*: {}\n", reason.trim().replace('\n', " "))
 }
 
 fn mistakes(prediction: &Prediction) -> String {

@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use edgelag_test_support::pictures;
 
-use crate::answers::stored_summary;
 use crate::edgelag::Folder;
+use crate::summaries::stored_summary;
 
 /// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
 const EXPONENTIAL: &str = r#"

@@ -4,9 +4,9 @@ use indoc::indoc;
 
 use edgelag_test_support::lab;
 
-use crate::answers::{cell, setup, stored_summary, summary_of};
 use crate::edgelag::Folder;
 use crate::report::page;
+use crate::summaries::{cell, setup, stored_summary, summary_of};
 
 /// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.
 const UNIFORM: &str = r#"
@@ -91,8 +91,8 @@ fn all_formats_say_what_was_sampled() {
 
 #[test]
 fn a_range_of_samples_is_said_to_be_over_the_cases() {
-    let answer = summary_of(CACHED, "--vary ttl=1s,20s --trials 2", 0);
-    let line = setup(&answer, "Run");
+    let summary = summary_of(CACHED, "--vary ttl=1s,20s --trials 2", 0);
+    let line = setup(&summary, "Run");
     assert!(line.contains("depending on the case, "), "{line}");
 }
 

@@ -14,9 +14,9 @@ fn send(address: &str, request: &str, headers: &str) -> String {
         "{request} HTTP/1.1\r\n{headers}\r\nEL-Location: CDG\r\nConnection: close\r\n\r\n"
     )
     .unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    answer
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    response
 }
 
 // Headers as browsers send them (Fetch Metadata Request Headers, W3C).
@@ -114,15 +114,15 @@ fn a_browser_does_not_run_a_value() {
         "/k",
         "/client/v4/accounts/a/storage/kv/namespaces/kv/values/k",
     ] {
-        let answer = send(&server.address, &format!("GET {path}"), "Host: localhost");
+        let response = send(&server.address, &format!("GET {path}"), "Host: localhost");
         let headers = [
             "200 OK",
             "content-type: application/octet-stream",
             "x-content-type-options: nosniff",
         ];
         assert!(
-            headers.iter().all(|header| answer.contains(header)),
-            "{answer}"
+            headers.iter().all(|header| response.contains(header)),
+            "{response}"
         );
     }
 }

@@ -6,8 +6,8 @@ use super::server::{MANUAL, Server, json};
 use super::with_namespace_line;
 
 /// The status and the reason phrase, which Workers see as the message of an error.
-fn status_line(answer: &minreq::Response) -> (u16, &str) {
-    (answer.status_code, &answer.reason_phrase)
+fn status_line(response: &minreq::Response) -> (u16, &str) {
+    (response.status_code, &response.reason_phrase)
 }
 
 /// The status of a put of this number of bytes.
@@ -249,8 +249,8 @@ fn a_full_namespace_rejects_further_keys() {
 
 /// The size of the value of `a` for a read that allows a cache to keep it for an hour.
 fn size_in_tokyo(server: &Server) -> usize {
-    let answer = server.call_from("NRT", "GET", "/a?cache_ttl=3600");
-    answer.as_bytes().len()
+    let response = server.call_from("NRT", "GET", "/a?cache_ttl=3600");
+    response.as_bytes().len()
 }
 
 /// KV Instant has no caches, whatever `cacheTtl` says. A namespace takes one write a second, and
@@ -280,8 +280,8 @@ fn a_port_stands_for_a_location() {
     assert_eq!(server.ports.len(), 2);
     server.put("CDG", "k", "old");
     for (address, latency) in server.ports.iter().zip(["0", "100"]) {
-        let answer = minreq::get(format!("http://{address}/k")).send().unwrap();
-        assert_eq!(answer.header("EL-Latency-Ms"), Some(latency));
+        let response = minreq::get(format!("http://{address}/k")).send().unwrap();
+        assert_eq!(response.header("EL-Latency-Ms"), Some(latency));
     }
 
     let missing = server.call("GET", "/k");

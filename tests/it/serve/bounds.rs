@@ -189,7 +189,7 @@ fn reads_cannot_fill_the_memory() {
     let server = server_with_memory("20MiB");
     let refused = (0..400)
         .map(|round| read_long_keys(&server, round))
-        .find(|answer| answer.status_code != 200)
+        .find(|response| response.status_code != 200)
         .expect("the limit holds");
     assert_refused_for_memory(&refused);
 

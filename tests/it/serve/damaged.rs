@@ -74,11 +74,11 @@ fn no_request_causes_an_internal_error_or_ends_the_session() {
 
         for _ in 0..rng.random_range(1..=20) {
             let bytes = random_request(rng);
-            let answer = send(address, &bytes, SHORT_WAIT);
+            let response = send(address, &bytes, SHORT_WAIT);
             let clock = send(address, &request("GET /edgelag/clock", "", "FRA"), PATIENCE);
 
             let sent = bytes.escape_ascii();
-            assert!(!answer.starts_with("HTTP/1.1 500"), "{sent}\n{answer}");
+            assert!(!response.starts_with("HTTP/1.1 500"), "{sent}\n{response}");
             assert!(clock.starts_with("HTTP/1.1 200"), "after {sent}\n{clock}");
         }
     });
@@ -86,22 +86,22 @@ fn no_request_causes_an_internal_error_or_ends_the_session() {
 
 /// As much of the answer as arrives in time; empty if there is none.
 fn send(address: &str, request: &[u8], timeout: Duration) -> String {
-    let mut answer = Vec::new();
+    let mut response = Vec::new();
     // The caller judges a failure by the missing answer.
-    let _ = exchange(address, request, timeout, &mut answer);
-    String::from_utf8_lossy(&answer).into_owned()
+    let _ = exchange(address, request, timeout, &mut response);
+    String::from_utf8_lossy(&response).into_owned()
 }
 
 fn exchange(
     address: &str,
     request: &[u8],
     timeout: Duration,
-    answer: &mut Vec<u8>,
+    response: &mut Vec<u8>,
 ) -> io::Result<()> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(timeout))?;
     stream.write_all(request)?;
-    stream.read_to_end(answer)?;
+    stream.read_to_end(response)?;
     stream.shutdown(Shutdown::Both)
 }
 

@@ -79,9 +79,9 @@ fn many_connections_can_be_idle() {
         stream
             .write_all(b"GET /k HTTP/1.1\r\nEL-Location: CDG\r\n\r\n")
             .unwrap();
-        let mut answer = [0; 12];
-        stream.read_exact(&mut answer).unwrap();
-        assert_eq!(&answer, b"HTTP/1.1 200");
+        let mut response = [0; 12];
+        stream.read_exact(&mut response).unwrap();
+        assert_eq!(&response, b"HTTP/1.1 200");
     }
 }
 
@@ -93,11 +93,11 @@ fn endless_heads_are_rejected() {
     let head = format!("GET /k HTTP/1.1\r\nA: {}\r\n\r\n", "a".repeat(200 << 10));
     // The server may close the connection before it has received everything.
     let _ = stream.write_all(head.as_bytes());
-    let mut answer = [0; 12];
-    let _ = stream.read_exact(&mut answer);
+    let mut response = [0; 12];
+    let _ = stream.read_exact(&mut response);
     assert!(
-        matches!(&answer, b"HTTP/1.1 431" | b"HTTP/1.1 400" | [0, ..]),
-        "{answer:?}"
+        matches!(&response, b"HTTP/1.1 431" | b"HTTP/1.1 400" | [0, ..]),
+        "{response:?}"
     );
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }

@@ -8,19 +8,19 @@ use super::with_namespace_line;
 const NAMESPACE: &str =
     "/client/v4/accounts/any/storage/kv/namespaces/0f2ac74b498b48028cb68387c421e279";
 
-struct Answer {
+struct Response {
     status: u16,
     body: Value,
 }
 
 /// Sends a request to a path below the namespace.
-fn call(server: &Server, method: &str, path: &str, body: &str) -> Answer {
+fn call(server: &Server, method: &str, path: &str, body: &str) -> Response {
     let response = server
         .request(method, &format!("{NAMESPACE}{path}"))
         .with_body(body)
         .send()
         .unwrap();
-    Answer {
+    Response {
         status: response.status_code,
         body: json(&response),
     }

@@ -108,12 +108,12 @@ impl Server {
 
     #[track_caller]
     pub(crate) fn put(&self, location: &str, key: &str, value: &str) {
-        let answer = self
+        let response = self
             .at(location, "PUT", key)
             .with_body(value)
             .send()
             .expect("the server answers");
-        assert_eq!(answer.status_code, 200, "{}", answer.reason_phrase);
+        assert_eq!(response.status_code, 200, "{}", response.reason_phrase);
     }
 
     pub(crate) fn advance(&self, seconds: f64) {
@@ -136,8 +136,8 @@ impl Server {
 }
 
 /// The body of an answer as JSON; `null` if it is something else.
-pub(crate) fn json(answer: &Response) -> Value {
-    serde_json::from_slice(answer.as_bytes()).unwrap_or_default()
+pub(crate) fn json(response: &Response) -> Value {
+    serde_json::from_slice(response.as_bytes()).unwrap_or_default()
 }
 
 impl Drop for Server {

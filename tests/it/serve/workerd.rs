@@ -92,8 +92,8 @@ impl Workers {
 
     fn change(&self, location: usize, user: &str, preferences: &str) {
         let url = format!("http://127.0.0.1:{}/{user}", self.ports[location]);
-        let answer = minreq::put(url).with_body(preferences).send().unwrap();
-        assert_eq!(answer.status_code, 200, "{:?}", answer.as_str());
+        let response = minreq::put(url).with_body(preferences).send().unwrap();
+        assert_eq!(response.status_code, 200, "{:?}", response.as_str());
     }
 }
 

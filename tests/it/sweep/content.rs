@@ -112,10 +112,10 @@ fn shards_with_an_upper_tier_are_merged() {
 
 /// A table with the same round trip between all locations of [`UPPER`].
 fn matrix(rtt_ms: u32) -> String {
-    let places = ["GRU", "LHR", "IAD", "SYD", "NRT"];
+    let locations = ["GRU", "LHR", "IAD", "SYD", "NRT"];
     let mut table = "from,to,rtt_ms\n".to_owned();
-    for (at, from) in places.iter().enumerate() {
-        for to in &places[at + 1..] {
+    for (at, from) in locations.iter().enumerate() {
+        for to in &locations[at + 1..] {
             table += &format!("{from},{to},{rtt_ms}\n");
         }
     }

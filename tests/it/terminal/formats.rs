@@ -64,7 +64,7 @@ fn junit_has_one_test_for_a_threshold_of_several_cases() {
 }
 
 #[test]
-fn markdown_has_the_answer_and_tables() {
+fn markdown_has_the_summary_and_tables() {
     let text = with_thresholds()
         .edgelag("run thresholds.toml --format markdown")
         .run()
@@ -94,34 +94,34 @@ fn has_type(value: &Value, schema: &Value) -> bool {
 
 /// Lists the places where a value does not match its schema. Covers what the schema of results
 /// uses.
-fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<String> {
+fn mismatches(value: &Value, schema: &Value, root: &Value, path: &str) -> Vec<String> {
     if let Some(name) = schema["$ref"].as_str() {
         let definition = root.pointer(&name[1..]).expect("the definition exists");
-        return mismatches(value, definition, root, place);
+        return mismatches(value, definition, root, path);
     }
     if let Some(alternatives) = schema["anyOf"].as_array().or(schema["allOf"].as_array()) {
-        let fits = |schema| mismatches(value, schema, root, place).is_empty();
+        let fits = |schema| mismatches(value, schema, root, path).is_empty();
         if alternatives.iter().any(fits) {
             return Vec::new();
         }
-        return vec![format!("{place}: no alternative fits")];
+        return vec![format!("{path}: no alternative fits")];
     }
 
     let mut found = Vec::new();
     if !has_type(value, schema) {
-        found.push(format!("{place}: {value} is no {}", schema["type"]));
+        found.push(format!("{path}: {value} is no {}", schema["type"]));
     }
     for key in schema["required"].as_array().into_iter().flatten() {
         if value.get(key.as_str().unwrap()).is_none() {
-            found.push(format!("{place}: no {key}"));
+            found.push(format!("{path}: no {key}"));
         }
     }
     for (key, field) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(key) {
             Some(schema) => {
-                found.extend(mismatches(field, schema, root, &format!("{place}.{key}")));
+                found.extend(mismatches(field, schema, root, &format!("{path}.{key}")));
             }
-            None => found.push(format!("{place}: {key} is not described")),
+            None => found.push(format!("{path}: {key} is not described")),
         }
     }
     for item in value.as_array().into_iter().flatten() {
@@ -129,7 +129,7 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
             item,
             &schema["items"],
             root,
-            &format!("{place}[]"),
+            &format!("{path}[]"),
         ));
     }
     found

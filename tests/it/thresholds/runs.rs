@@ -20,14 +20,14 @@ fn with_rare_writes() -> String {
     format!("{}{outage}", EXACT.replace(MIX, mix))
 }
 
-fn answer(thresholds: &[&str], text: &str, code: i32) -> String {
+fn summary(thresholds: &[&str], text: &str, code: i32) -> String {
     let folder = Folder::empty().file("s.toml", requiring(thresholds, text));
     folder.edgelag("run s.toml").run().exits(code).stdout()
 }
 
 #[test]
 fn writes_that_miss_the_fault_are_untested() {
-    let said = answer(&["error_rate == 0"], &with_rare_writes(), 3);
+    let said = summary(&["error_rate == 0"], &with_rare_writes(), 3);
     assert!(
         said.contains("write errors during the fault unknown"),
         "{said}"
@@ -36,8 +36,8 @@ fn writes_that_miss_the_fault_are_untested() {
 }
 
 #[test]
-fn without_writes_the_answer_does_not_call_reads_fresh() {
-    let said = answer(&[], &with_cache(&EXACT.replace(MIX, ""), "5s"), 0);
+fn without_writes_the_summary_does_not_call_reads_fresh() {
+    let said = summary(&[], &with_cache(&EXACT.replace(MIX, ""), "5s"), 0);
     assert!(
         said.contains("no writes") && !said.to_lowercase().contains("stale"),
         "{said}"
@@ -58,7 +58,7 @@ fn a_time_without_answers_is_the_longest_whatever_the_limit() {
         );
     }
     let rare = text.replace("40/s", "0.2/s");
-    let said = answer(
+    let said = summary(
         &["longest_outage < 60s"],
         &rare.replace("0.999, write = 0.001", "1"),
         0,

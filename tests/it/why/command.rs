@@ -157,10 +157,10 @@ fn only_the_acknowledgments_that_a_write_needs_are_named() {
         .filter_map(serde_json::Value::as_str);
     let committed = sentences.find(|it| it.starts_with("It committed")).unwrap();
     let (_, rest) = committed.split_once("the acknowledgments from ").unwrap();
-    let places = rest.split(';').next().unwrap();
+    let locations = rest.split(';').next().unwrap();
 
     assert!(
-        places.contains(" and ") && !places.contains(','),
+        locations.contains(" and ") && !locations.contains(','),
         "{committed}"
     );
 }

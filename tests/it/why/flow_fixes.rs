@@ -73,7 +73,7 @@ fn mixed_pages_need_three_changes_together() {
         let scenario = load_with(&text, &fixes.settings(combined));
         let (observations, history) = record_trial(&scenario.cases[0], 7).unwrap();
         let flows = observations.flows[1].outcomes().count();
-        assert!(history.broken_flows.len() as u64 * 25 < flows, "{combined}");
+        assert!(history.failed_flows.len() as u64 * 25 < flows, "{combined}");
     }
     for alone in ["write assets before pages", "version in the key"] {
         assert_eq!(fixes.get(alone)["status"], "fail");

@@ -47,9 +47,9 @@ fn span(nanos: u64) -> String {
         (nanos as f64 / 1e9, "s")
     };
 
-    let places = (2 - value.log10().floor() as i32).max(0) as usize;
-    let digits = format!("{value:.places$}");
-    if places == 0 {
+    let decimals = (2 - value.log10().floor() as i32).max(0) as usize;
+    let digits = format!("{value:.decimals$}");
+    if decimals == 0 {
         return format!("{digits} {unit}");
     }
     format!(

@@ -115,13 +115,13 @@ fn fault(context: &Context) -> Part {
 }
 
 fn harm(context: &Context) -> Part {
-    let place = instead(30, context.city(), context.replica());
+    let location = instead(30, context.city(), context.replica());
     let link = link(context);
     let added = set("added", context.medium());
     let factor = set("factor", one_of([2, 3, 4]));
     let slower = one_of([added.clone(), factor.clone(), all([added, factor])]);
     let site_down = all([
-        set("at", instead(25, context.some_cities(), place.clone())),
+        set("at", instead(25, context.some_cities(), location.clone())),
         maybe(
             50,
             set("clients", one_of(["fail", "next-nearest", "next-nearest"])),
@@ -139,7 +139,7 @@ fn harm(context: &Context) -> Part {
         set("replica-down.namespaces", vec!["kv"]),
         set("store-errors", store_errors),
         set("partition.at", context.replica()),
-        set("partition.at", place),
+        set("partition.at", location),
         set("link-down", link.clone()),
         set("link-down", link.clone()),
         set("link-slow", all([link.clone(), slower.clone()])),

@@ -94,9 +94,9 @@ impl Sample {
             let keys = failure
                 .diagnostics
                 .iter()
-                .filter_map(|error| failure.sources.locate(&error.primary.place))
-                .filter(|place| place.name == SCENARIO_FILE)
-                .map(|place| last_key(&text[..place.range.end]).to_owned())
+                .filter_map(|error| failure.sources.locate(&error.primary.span))
+                .filter(|span| span.name == SCENARIO_FILE)
+                .map(|span| last_key(&text[..span.range.end]).to_owned())
                 .collect();
             Refusal {
                 message: failure.to_string(),

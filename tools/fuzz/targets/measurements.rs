@@ -2,15 +2,16 @@
 
 #![no_main]
 
-use edgelag_measure::{MeasurementFile, Places, Purpose, fragment, observations};
+use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment, observations};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     if let Ok(file) = MeasurementFile::read("FRA.log", input, Purpose::Validation) {
-        let _ = observations(vec![file], &Places::default());
+        let _ = observations(vec![file], &LocationAliases::default());
     }
 
     let file = MeasurementFile::read("FRA.log", input, Purpose::Calibration);
-    let Ok(fragment) = file.and_then(|file| fragment(vec![file], &Places::default())) else {
+    let Ok(fragment) = file.and_then(|file| fragment(vec![file], &LocationAliases::default()))
+    else {
         return;
     };
     let text = fragment.text;

@@ -105,7 +105,7 @@ export function sharedServer(options, onStart = () => {}) {
   if (!shared.has(key)) {
     const started = startServer(options);
     shared.set(key, started);
-    // After a failure, the user can mend the scenario without a restart of `wrangler dev`.
+    // After a failure, the user can fix the scenario without a restart of `wrangler dev`.
     started.then(onStart, () => shared.delete(key));
   }
   return shared.get(key);

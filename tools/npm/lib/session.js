@@ -54,9 +54,9 @@ export function openSession(
   }
 
   function at(location, namespace = defaultNamespace) {
-    const place = headersOf({ location, namespace, session });
+    const entryPoint = headersOf({ location, namespace, session });
     return new Namespace((path, options) =>
-      request(path, { ...options, headers: { ...options.headers, ...place } }),
+      request(path, { ...options, headers: { ...options.headers, ...entryPoint } }),
     );
   }
 

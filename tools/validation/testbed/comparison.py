@@ -83,21 +83,21 @@ def lost_writes_row(predicted, measured, confidence):
 
 
 def traffic_rows(predicted, measured, confidence):
-    """One row for each measured figure of caches.
+    """One row for each measured metric of caches.
 
-    Both sides are lists with the figures of each trial or batch.
+    Both sides are lists with the values of each trial or batch.
     """
     rows = []
-    for figure in measured[0]:
-        value = operator.itemgetter(figure)
+    for metric_key in measured[0]:
+        value = operator.itemgetter(metric_key)
         expected = estimate(predicted, value, is_pooled=False)
         found = with_error(estimate(measured, value, is_pooled=False), expected)
         interval = joint_interval(expected, found, confidence)
 
-        if figure.metric == "hit_ratio":
+        if metric_key.metric == "hit_ratio":
             rows.append(Row("hit ratio", "%", expected, found, max(interval, HIT_TOLERANCE)))
         else:
-            when = "" if figure.phase == "*" else f" {figure.phase} the fault"
+            when = "" if metric_key.phase == "*" else f" {metric_key.phase} the fault"
             rows.append(Row(f"origin requests{when}", "/s", expected, found, interval))
     return rows
 

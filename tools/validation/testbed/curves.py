@@ -59,19 +59,19 @@ def visibility_counts(sample, window):
     return counts
 
 
-def timeline(samples, duration, judge):
-    """The share of operations for which `judge` is true, by time.
+def timeline(samples, duration, check):
+    """The share of operations for which `check` is true, by time.
 
     Ignores those for which it is `None`.
     """
-    counts = [timeline_counts(sample, duration, judge) for sample in samples]
+    counts = [timeline_counts(sample, duration, check) for sample in samples]
     return shares(counts, duration / TIMELINE_SLICES)
 
 
-def timeline_counts(sample, duration, judge):
+def timeline_counts(sample, duration, check):
     counts = [Count() for _ in range(TIMELINE_SLICES)]
     for operation in sample.operations:
-        is_hit = judge(operation)
+        is_hit = check(operation)
         if is_hit is not None and operation.start < duration:
             counts[int(operation.start / duration * TIMELINE_SLICES)].add(is_hit)
     return counts

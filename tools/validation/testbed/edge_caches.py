@@ -1,4 +1,4 @@
-"""The base of arrangements with HTTP caches.
+"""The base of setups with HTTP caches.
 
 The origin is part of the testbed, and so knows each version exactly.
 """
@@ -7,9 +7,9 @@ import asyncio
 import collections
 
 from . import http
-from .arrangement import Arrangement
 from .distributions import sampler
 from .scenarios import faults_of, period
+from .setup import Setup
 from .traffic import Lookup, Traffic
 from .units import names, seconds, share
 
@@ -18,7 +18,7 @@ from .units import names, seconds, share
 PAUSE_OF_CONNECTIONS = 0.1
 
 
-class EdgeCaches(Arrangement):
+class EdgeCaches(Setup):
     """Caches of the namespace `pages`: one at each location of readers, and perhaps an upper one.
 
     Subclasses start them. Editors write at the origin. Flows have a folder for each namespace, in

@@ -2,7 +2,7 @@
 
 A prediction has ten trials. A measurement is one run, cut into ten batches of equal length (the
 method of batch means). Both give ten nearly independent values, so Student's distribution with nine
-degrees of freedom applies. Some arrangements have more than ten runs and trials; their intervals
+degrees of freedom applies. Some setups have more than ten runs and trials; their intervals
 are up to a tenth too wide.
 """
 

@@ -1,4 +1,4 @@
-"""Compares measured flows with edgelag's own figures: exported operations do not show flows."""
+"""Compares measured flows with edgelag's own values: exported operations do not show flows."""
 
 import functools
 
@@ -11,7 +11,7 @@ def intact(flows):
     return [flow for flow in flows if flow.cause is None]
 
 
-def broken_share(flows):
+def failed_share(flows):
     return mean(flow.cause is not None for flow in flows)
 
 
@@ -26,7 +26,7 @@ def flow_time(share, flows):
 
 # Metrics that edgelag has, by the columns `metric` and `stat` of its tables.
 METRICS = {
-    ("flow_failures", "rate"): Metric("broken flows", "%", broken_share, SHARE_TOLERANCE),
+    ("flow_failures", "rate"): Metric("failed flows", "%", failed_share, SHARE_TOLERANCE),
     ("flow_retries", "mean"): Metric("retries", "per flow", mean_retries, tolerance=0),
     ("flow_time", "p50"): time_metric("flow p50", functools.partial(flow_time, 0.5)),
     ("flow_time", "p95"): time_metric("flow p95", functools.partial(flow_time, 0.95)),
@@ -39,12 +39,12 @@ def flow_rows(predicted, batches, confidence):
     `predicted` comes from `prediction.flows`, and `batches` are lists of flows.
     """
     rows = []
-    for client, figures in predicted.items():
-        if ("flow_failures", "rate") not in figures:
+    for client, values in predicted.items():
+        if ("flow_failures", "rate") not in values:
             continue
 
         groups = [of_client(client, batch) for batch in batches]
-        rows += metric_rows(client, figures, groups, confidence)
+        rows += metric_rows(client, values, groups, confidence)
     return rows
 
 
@@ -52,13 +52,13 @@ def of_client(client, flows):
     return [flow for flow in flows if flow.client == client]
 
 
-def metric_rows(client, figures, groups, confidence):
+def metric_rows(client, values, groups, confidence):
     """The `METRICS` of a client that both sides have."""
-    for figure, metric in METRICS.items():
+    for metric_key, metric in METRICS.items():
         found = estimate(groups, metric.statistic)
-        if found is None or figure not in figures:
+        if found is None or metric_key not in values:
             continue
 
-        expected = estimate(figures[figure], float, is_pooled=False)
+        expected = estimate(values[metric_key], float, is_pooled=False)
         allowed = metric.allowed_difference(expected, found, confidence)
         yield Row(f"{metric.name}: {client}", metric.unit, expected, found, allowed)

@@ -117,15 +117,15 @@ def draw(step, at, rng):
     )
 
 
-async def run(arrangement, flows, lateness):
+async def run(setup, flows, lateness):
     """Carries out the planned flows, each to its end. Returns them, with what happened."""
     commits = {}
     async with asyncio.TaskGroup() as running:
         for flow in flows:
-            start = arrangement.trial_start + flow.start
+            start = setup.trial_start + flow.start
             await asyncio.sleep(start - clock.now())
             lateness.record(start)
-            running.create_task(User(arrangement, flow, commits).carry_out())
+            running.create_task(User(setup, flow, commits).carry_out())
     return flows
 
 
@@ -135,8 +135,8 @@ class User:
     `commits` has the time of each key and version, and is shared by all users.
     """
 
-    def __init__(self, arrangement, flow, commits):
-        self.arrangement = arrangement
+    def __init__(self, setup, flow, commits):
+        self.setup = setup
         self.flow = flow
         self.commits = commits
         self.written = {}  # versions by key
@@ -144,17 +144,17 @@ class User:
 
     async def carry_out(self):
         flow = self.flow
-        flow.start = self.arrangement.now()
+        flow.start = self.setup.now()
 
         for step in flow.steps:
             if step.after:
                 await asyncio.sleep(step.after)
-            key = self.arrangement.key(step.namespace, flow.item)
+            key = self.setup.key(step.namespace, flow.item)
             flow.cause = await self.with_retries(step, key)
             if flow.cause:
                 break
 
-        flow.end = self.arrangement.now()
+        flow.end = self.setup.now()
 
     async def with_retries(self, step, key):
         """Carries out a step. Returns why it failed for good, or `None`."""
@@ -180,7 +180,7 @@ class User:
             return "error"
 
     async def write(self, at, key):
-        version, committed = await self.arrangement.write(at, key)
+        version, committed = await self.setup.write(at, key)
         self.written[key] = version
         self.commits[key, version] = committed
 
@@ -190,7 +190,7 @@ class User:
         Keys of one change are always written together, so versions with the same number belong
         together.
         """
-        found = await self.arrangement.read(at, key)
+        found = await self.setup.read(at, key)
         if key in self.written:
             return "read_your_writes" if found < self.written[key] else None
         if self.seen is not None and found != self.seen:
@@ -200,6 +200,6 @@ class User:
 
     async def read_by_name(self, at, key):
         """Asks for the version that the flow has seen."""
-        if await self.arrangement.has_version(at, key, self.seen):
+        if await self.setup.has_version(at, key, self.seen):
             return None
         return "too_new" if (key, self.seen + 1) in self.commits else "too_old"

@@ -1,4 +1,4 @@
-"""Runs an arrangement once: starts it, measures idle service times, and applies the workload."""
+"""Runs a setup once: starts it, measures idle service times, and applies the workload."""
 
 import asyncio
 import dataclasses
@@ -35,7 +35,7 @@ class Measurement:
 
 @dataclasses.dataclass
 class Series:
-    """All runs of an arrangement."""
+    """All runs of a setup."""
 
     runs: list[Measurement]
     duration: float  # of each run, in seconds
@@ -46,20 +46,20 @@ class Series:
         return any(run.was_disturbed for run in self.runs)
 
 
-async def measure(arrangement, duration):
+async def measure(setup, duration):
     """Measures one trial of this many seconds."""
-    scenario = arrangement.scenario
-    processes = arrangement.processes
+    scenario = setup.scenario
+    processes = setup.processes
     has_flows = flows.has_flows(scenario)
     plan = flows.plan if has_flows else workload.plan
     planned = plan(scenario, duration, processes.seed)
 
-    await arrangement.start()
-    services = {key: await service_time(work) for key, work in arrangement.services().items()}
+    await setup.start()
+    services = {key: await service_time(work) for key, work in setup.services().items()}
 
-    arrangement.trial_start = clock.now() + 0.1
-    processes.start_delays(arrangement.trial_start)
-    schedule_outages(scenario, processes, arrangement.trial_start)
+    setup.trial_start = clock.now() + 0.1
+    processes.start_delays(setup.trial_start)
+    schedule_outages(scenario, processes, setup.trial_start)
 
     lateness = clock.Lateness()
     operations = []
@@ -68,19 +68,19 @@ async def measure(arrangement, duration):
     gc.disable()
     try:
         if has_flows:
-            finished_flows = await flows.run(arrangement, planned, lateness)
+            finished_flows = await flows.run(setup, planned, lateness)
         else:
-            operations = await clients.run(arrangement, planned, client_timeout(scenario), lateness)
+            operations = await clients.run(setup, planned, client_timeout(scenario), lateness)
     finally:
         gc.enable()
 
-    lost_writes = await arrangement.lost_writes(warmup_of(scenario))
+    lost_writes = await setup.lost_writes(warmup_of(scenario))
     return Measurement(
         log=Log(operations, lost_writes),
         services=services,
         client_lateness=lateness.quantiles(),
         relay_lateness=processes.relay_lateness(),
-        traffic=arrangement.traffic,
+        traffic=setup.traffic,
         flows=finished_flows,
     )
 

@@ -95,7 +95,7 @@ def staleness_ages(operations):
 
 def violations(guarantee, operations):
     """The share of the answered reads that violate a session guarantee."""
-    return mean(guarantee in read.broken for read in answered_reads(operations))
+    return mean(guarantee in read.violated for read in answered_reads(operations))
 
 
 def availability(operations):

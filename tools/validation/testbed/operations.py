@@ -28,7 +28,7 @@ class Operation:
     version: int | None = None  # position in the store's order of writes of the key
     committed: float | None = None  # of a write, also if its client did not wait for the answer
     overdue: float | None = None  # of a stale read: the age of staleness
-    broken: frozenset = frozenset()  # the `GUARANTEES` that a read violates
+    violated: frozenset = frozenset()  # the `GUARANTEES` that a read violates
     error: str | None = None
 
     @property
@@ -53,7 +53,7 @@ class Commit(typing.NamedTuple):
 
 
 class Log:
-    """The operations of a trial in order of their start, with `overdue` and `broken` of each read.
+    """A trial's operations by start time, with `overdue` and `violated` of each read.
 
     `lost_writes` is the share of the committed writes that the store has lost, if that is known.
     """
@@ -83,7 +83,7 @@ class Log:
                 read.overdue = read.start - missed if missed <= read.start else None
 
     def check_sessions(self):
-        """Sets `broken` of each read."""
+        """Sets `violated` of each read."""
         answered = [operation for operation in self.operations if operation.answered]
         pending = collections.deque(sorted(answered, key=lambda operation: operation.end))
         # By client, key and kind: the newest version in the answers so far.
@@ -96,7 +96,7 @@ class Log:
                 newest[seen] = max(newest.get(seen, 0), earlier.version)
 
             if read.is_answered_read:
-                read.broken = frozenset(
+                read.violated = frozenset(
                     guarantee
                     for guarantee, kind in GUARANTEES.items()
                     if newest.get((read.client, read.key, kind), 0) > read.version

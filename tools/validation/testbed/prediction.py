@@ -8,7 +8,7 @@ import tempfile
 from . import scenarios
 from .failover import promotes
 from .operations import Log, Operation
-from .traffic import Figure
+from .traffic import CacheMetric
 
 
 def trials(edgelag, scenario, settings, count):
@@ -24,7 +24,7 @@ def trials(edgelag, scenario, settings, count):
 def lost_writes(edgelag, scenario, settings):
     """The share of lost writes in each trial.
 
-    This is edgelag's own figure: exported operations do not show it.
+    This is edgelag's own metric: exported operations do not show it.
     """
     shares = []
     for row in each_trial(edgelag, scenario, settings):
@@ -34,31 +34,31 @@ def lost_writes(edgelag, scenario, settings):
 
 
 def traffic(edgelag, scenario, settings, count):
-    """For each trial, edgelag's own value of each `Figure` that is a rate of all reads."""
-    figures = [{} for _ in range(count)]
+    """For each trial, edgelag's own value of each `CacheMetric` that is a rate of all reads."""
+    values = [{} for _ in range(count)]
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
         is_rate_of_reads = row["op"] == "read" and row["stat"] == "rate"
         if is_rate_of_reads and row["location"] == "*" and row["value"]:
-            figure = Figure(row["metric"], row["phase"])
-            figures[int(row["trial"])][figure] = float(row["value"])
-    return figures
+            metric_key = CacheMetric(row["metric"], row["phase"])
+            values[int(row["trial"])][metric_key] = float(row["value"])
+    return values
 
 
 def flows(edgelag, scenario, settings, count):
     """edgelag's value in each trial, by client with steps, and then by metric and statistic."""
-    figures = {}
+    by_client = {}
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
         table, _, client = row["namespace"].partition(".")
         is_total = row["location"] == "*" and row["phase"] == "*"
         if table == "client" and is_total and row["value"]:
-            of_client = figures.setdefault(client, {})
+            of_client = by_client.setdefault(client, {})
             values = of_client.setdefault((row["metric"], row["stat"]), [])
             values.append(float(row["value"]))
-    return figures
+    return by_client
 
 
 def each_trial(edgelag, scenario, settings):
-    """The rows of edgelag's table with the figures of each trial."""
+    """The rows of edgelag's table with the values of each trial."""
     with tempfile.TemporaryDirectory() as folder:
         command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
         subprocess.run([*command, *overrides(settings)], check=True)

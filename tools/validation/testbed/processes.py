@@ -1,4 +1,4 @@
-"""The processes of an arrangement.
+"""The processes of a setup.
 
 When the testbed ends, for whatever reason, they end too, and their files go.
 """

@@ -30,12 +30,12 @@ def recovery(operations, fault, warmup, duration):
 
 
 class Events:
-    """Whether something happened to each operation that `judge` does not return `None` for."""
+    """Whether something happened to each operation that `check` does not return `None` for."""
 
-    def __init__(self, operations, judge):
-        judged = [operation for operation in operations if judge(operation) is not None]
-        self.times = [operation.start for operation in judged]
-        self.happened = [judge(operation) for operation in judged]
+    def __init__(self, operations, check):
+        checked = [operation for operation in operations if check(operation) is not None]
+        self.times = [operation.start for operation in checked]
+        self.happened = [check(operation) for operation in checked]
 
     def share(self, start, end):
         """The share of events between two times, and the number of operations, at least 1."""

@@ -40,7 +40,7 @@ class Report:
     title: str
     rows: list
     curves: list  # rows with the CURVE_COLUMNS
-    facts: dict  # what is needed to judge the run and to repeat it
+    facts: dict  # what is needed to check the run and to repeat it
     was_disturbed: bool
 
     @property
@@ -186,7 +186,7 @@ def mongodb():
 
 
 def facts(series):
-    """What is needed to judge a measurement and to repeat it.
+    """What is needed to check a measurement and to repeat it.
 
     Of several runs, the scheduling errors are the largest ones, and the service times those of the
     first run.

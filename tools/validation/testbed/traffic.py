@@ -8,8 +8,8 @@ from .estimates import mean
 from .scenarios import faults_of, period, warmup_of
 
 
-class Figure(typing.NamedTuple):
-    """A figure of caches, by the columns `metric` and `phase` of edgelag's tables."""
+class CacheMetric(typing.NamedTuple):
+    """A metric of caches, by the columns `metric` and `phase` of edgelag's tables."""
 
     metric: str
     phase: str  # "*" for the whole trial; "before", "during" or "after" the faults
@@ -38,19 +38,19 @@ class Traffic:
         return sum(start <= time < end for time in self.origin_requests) / (end - start)
 
     def batches(self, scenario, duration, count):
-        """The figures of each of `count` batches of equal length.
+        """The values of each of `count` batches of equal length.
 
         A run with faults must be a single batch.
         """
         warmup = warmup_of(scenario)
         bounds = [warmup + (duration - warmup) * number / count for number in range(count + 1)]
-        return [self.figures(scenario, start, end) for start, end in itertools.pairwise(bounds)]
+        return [self.values(scenario, start, end) for start, end in itertools.pairwise(bounds)]
 
-    def figures(self, scenario, start, end):
-        """The value of each `Figure` between two times."""
-        found = {Figure("hit_ratio", "*"): self.hit_ratio(start, end)}
+    def values(self, scenario, start, end):
+        """The value of each `CacheMetric` between two times."""
+        found = {CacheMetric("hit_ratio", "*"): self.hit_ratio(start, end)}
         for phase, times in phases(scenario, start, end).items():
-            found[Figure("origin_requests", phase)] = self.origin_rate(*times)
+            found[CacheMetric("origin_requests", phase)] = self.origin_rate(*times)
         return found
 
 

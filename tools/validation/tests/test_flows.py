@@ -78,12 +78,12 @@ class Outcomes(unittest.TestCase):
 class Rows(unittest.TestCase):
     def test_shares_have_verdicts(self):
         intact = Flow("users", item=0, start=0, steps=[], end=1)
-        broken = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new")
-        batch = [intact, broken]
+        failed = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new")
+        batch = [intact, failed]
         for share, agrees in [(0.5, True), (0.4, False)]:
             predicted = {"users": {("flow_failures", "rate"): [share] * 10}}
             rows = flow_rows(predicted, [batch] * 10, 0.99)
             self.assertEqual(
                 [(row.metric, row.measured.value, row.agrees) for row in rows],
-                [("broken flows: users", 0.5, agrees)],
+                [("failed flows: users", 0.5, agrees)],
             )

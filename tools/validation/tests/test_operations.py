@@ -22,12 +22,12 @@ def read(start, version, key=0, client="r/b/0"):
     return Operation(client, "read", key, start, end=start, answered=True, version=version)
 
 
-def judged_reads(operations):
+def checked_reads(operations):
     return [operation for operation in Log(operations).operations if operation.kind == "read"]
 
 
 def overdue(*operations):
-    return [judged.overdue for judged in judged_reads(operations)]
+    return [checked.overdue for checked in checked_reads(operations)]
 
 
 class Staleness(unittest.TestCase):
@@ -53,7 +53,7 @@ class Staleness(unittest.TestCase):
     def test_keys_are_separate(self):
         self.assertEqual(overdue(write(0, 1, 1, key=7), read(5, 0, key=8)), [None])
 
-    def test_failed_reads_are_not_judged(self):
+    def test_failed_reads_are_not_checked(self):
         failed = Operation("r/b/0", "read", 0, 5)
         self.assertEqual(overdue(write(0, 1, 1), failed), [None])
 
@@ -64,8 +64,8 @@ class Staleness(unittest.TestCase):
 
 
 class Sessions(unittest.TestCase):
-    def broken(self, *operations):
-        return [sorted(judged.broken) for judged in judged_reads(operations)]
+    def violated(self, *operations):
+        return [sorted(checked.violated) for checked in checked_reads(operations)]
 
     def test_missed_own_write(self):
         own = Operation(
@@ -74,8 +74,8 @@ class Sessions(unittest.TestCase):
         during = read(0.9, version=0, client="c/a/1")
         after = read(1, version=0, client="c/a/1")
         other = read(2, version=0, client="c/a/2")
-        self.assertEqual(self.broken(own, during, after, other), [[], ["read_your_writes"], []])
+        self.assertEqual(self.violated(own, during, after, other), [[], ["read_your_writes"], []])
 
     def test_older_version_than_before(self):
         reads = [read(0, version=2), read(1, version=3), read(2, version=2)]
-        self.assertEqual(self.broken(*reads), [[], [], ["monotonic_reads"]])
+        self.assertEqual(self.violated(*reads), [[], [], ["monotonic_reads"]])

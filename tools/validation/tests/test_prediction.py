@@ -5,40 +5,40 @@ import pathlib
 import unittest
 
 from testbed import prediction
-from testbed.traffic import Figure
-from validate import ARRANGEMENTS
+from testbed.traffic import CacheMetric
+from validate import SETUPS
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 EDGELAG = pathlib.Path(os.environ.get("EDGELAG", ROOT / "target/release/edgelag"))
 
 
 class Prediction(unittest.TestCase):
-    def assert_judged_as_by_edgelag(self, name, settings):
+    def assert_checked_as_by_edgelag(self, name, settings):
         """`settings` make some reads violate a session guarantee."""
-        scenario = ARRANGEMENTS / f"{name}.toml"
+        scenario = SETUPS / f"{name}.toml"
         settings = {"duration": "20s", "client.readers.sessions.users": "5", **settings}
 
         log = prediction.trial(EDGELAG, scenario, settings, 3)
         reads = [operation for operation in log.operations if operation.kind == "read"]
         self.assertGreater(sum(read.overdue is not None for read in reads), 100)
-        self.assertGreater(sum(bool(read.broken) for read in reads), 10)
+        self.assertGreater(sum(bool(read.violated) for read in reads), 10)
 
-        judged = prediction.export(EDGELAG, scenario, settings, 3, "return", "--judged")
-        rows = [row for row in judged if row["op"] == "read"]
+        checked = prediction.export(EDGELAG, scenario, settings, 3, "return", "--verdicts")
+        rows = [row for row in checked if row["op"] == "read"]
         for read, row in zip(reads, rows, strict=True):
             self.assertAlmostEqual(read.overdue or 0, int(row["overdue_ns"] or 0) / 1e9, places=8)
-            self.assertEqual(read.broken, frozenset(row["violations"].split()))
+            self.assertEqual(read.violated, frozenset(row["violations"].split()))
 
-    def test_reads_are_judged_as_by_edgelag(self):
+    def test_reads_are_checked_as_by_edgelag(self):
         own_writes = {"client.readers.writes": "40/s"}
         steps_back = {"namespace.pages.cache.edge.sub_caches": "2"}
 
-        self.assert_judged_as_by_edgelag("redis-replica", own_writes)
-        self.assert_judged_as_by_edgelag("nginx-ttl", steps_back)
-        self.assert_judged_as_by_edgelag("nginx-negative", steps_back)
+        self.assert_checked_as_by_edgelag("redis-replica", own_writes)
+        self.assert_checked_as_by_edgelag("nginx-ttl", steps_back)
+        self.assert_checked_as_by_edgelag("nginx-negative", steps_back)
 
     def test_writes_to_a_lost_leader_have_no_answer(self):
-        scenario = ARRANGEMENTS / "etcd-cut.toml"
+        scenario = SETUPS / "etcd-cut.toml"
         log = prediction.trial(EDGELAG, scenario, {}, 0)
         unanswered = [operation for operation in log.operations if not operation.answered]
         self.assertEqual({operation.kind for operation in unanswered}, {"write"})
@@ -47,7 +47,7 @@ class Prediction(unittest.TestCase):
     def test_lost_writes_are_those_of_the_partition(self):
         # Half of the 80 writes a second go to the old primary for 15 + 3 s: 720. The others fail
         # for 7 s, so 2,920 commit.
-        scenario = ARRANGEMENTS / "redis-sentinel.toml"
+        scenario = SETUPS / "redis-sentinel.toml"
         for log in prediction.trials(EDGELAG, scenario, {}, 2):
             self.assertAlmostEqual(log.lost_writes, 0.247, delta=0.05)
 
@@ -55,9 +55,11 @@ class Prediction(unittest.TestCase):
         # Each of 200 entries is read twice a second and lives for 5.63 s. Without coalescing, a
         # cycle has one miss that starts it, 0.08 more during the fetch, and about 11.26 hits, in
         # 6.17 s.
-        scenario = ARRANGEMENTS / "nginx-ttl.toml"
-        for figures in prediction.traffic(EDGELAG, scenario, {}, 2):
-            self.assertAlmostEqual(figures[Figure("hit_ratio", "*")], 11.26 / 12.34, delta=0.003)
+        scenario = SETUPS / "nginx-ttl.toml"
+        for values in prediction.traffic(EDGELAG, scenario, {}, 2):
             self.assertAlmostEqual(
-                figures[Figure("origin_requests", "*")], 200 * 1.08 / 6.17, delta=0.7
+                values[CacheMetric("hit_ratio", "*")], 11.26 / 12.34, delta=0.003
+            )
+            self.assertAlmostEqual(
+                values[CacheMetric("origin_requests", "*")], 200 * 1.08 / 6.17, delta=0.7
             )

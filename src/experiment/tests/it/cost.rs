@@ -195,7 +195,7 @@ fn the_interval_follows_from_the_costs_of_trials() {
 
     let mut costs = Vec::new();
     for trial in &outcomes[0].trials {
-        let reads = trial.namespaces[0].all.op(OpKind::Read).judged.reads;
+        let reads = trial.namespaces[0].all.op(OpKind::Read).checked.reads;
         let reads_of_a_month = reads as f64 * 2_592.0;
         costs.push((reads_of_a_month - 10e6) * 0.5e-6);
     }

@@ -16,15 +16,15 @@ const SEEDS: u32 = 400;
 /// The number of seeds whose interval contains each true value.
 fn held<const N: usize>(
     text: &str,
-    figures: impl Fn(&Summary) -> [Estimate; N],
-    truth: [f64; N],
+    metrics: impl Fn(&Summary) -> [Estimate; N],
+    true_value: [f64; N],
 ) -> [u32; N] {
     let mut held = [0; N];
     for seed in 1..=SEEDS {
         let scenario = load_with(text, &[format!("seed={seed}")]);
-        let found = figures(&experiment::summarize(&outcomes(&scenario)));
-        for figure in 0..N {
-            held[figure] += u32::from(covers(found[figure].interval, truth[figure]));
+        let found = metrics(&experiment::summarize(&outcomes(&scenario)));
+        for metric in 0..N {
+            held[metric] += u32::from(covers(found[metric].interval, true_value[metric]));
         }
     }
     held
@@ -45,12 +45,12 @@ fn promised(what: &str, held: u32) {
 #[test]
 #[ignore = "slow"]
 fn intervals_of_rates_contain_the_true_value() {
-    let figures = |summary: &Summary| {
+    let metrics = |summary: &Summary| {
         ["stale_rate", "hit_ratio"]
             .map(|metric| summary.find("kv", "read", metric, "rate").unwrap())
     };
     let text = behind_a_ttl("3600s", "0.05/s").text();
-    let [stale, hits] = held(&text, figures, [STALE_RATE, 30.0 / 31.0]);
+    let [stale, hits] = held(&text, metrics, [STALE_RATE, 30.0 / 31.0]);
     promised("stale rate", stale);
     promised("hit ratio", hits);
 }
@@ -105,8 +105,8 @@ struct Intervals {
 }
 
 impl Intervals {
-    fn add(&mut self, row: &Compared, truth: f64) {
-        self.held += u32::from(covers(row.difference.interval, truth));
+    fn add(&mut self, row: &Compared, true_value: f64) {
+        self.held += u32::from(covers(row.difference.interval, true_value));
 
         let (low, high) = row.difference.interval.unwrap();
         self.paired += (high - low) / 2.0;
@@ -141,12 +141,12 @@ fn intervals_of_differences_contain_the_true_value() {
         let outcomes = outcomes(&scenario);
         let comparison = experiment::compare(&outcomes, &experiment::summarize(&outcomes));
 
-        for (intervals, (namespace, metric, stat, truth)) in found.iter_mut().zip(wanted) {
+        for (intervals, (namespace, metric, stat, true_value)) in found.iter_mut().zip(wanted) {
             let row = comparison.rows.iter().find(|row| {
                 *row.a.scope() == Scope::for_namespace(namespace)
                     && row.a.measure() == measure("read", metric, stat)
             });
-            intervals.add(row.expect("it was measured"), truth);
+            intervals.add(row.expect("it was measured"), true_value);
         }
     }
 
@@ -174,11 +174,11 @@ fn intervals_of_percentiles_contain_the_true_value() {
         .visibility("")
         .readers("here", "1/s");
 
-    let figures = |summary: &Summary| {
+    let metrics = |summary: &Summary| {
         ["mean", "p50", "p99"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap())
     };
-    let truth = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
-    let [mean, median, p99] = held(&text.text(), figures, truth);
+    let true_value = [0.01, 0.01 * std::f64::consts::LN_2, 0.01 * 100f64.ln()];
+    let [mean, median, p99] = held(&text.text(), metrics, true_value);
     promised("mean", mean);
     promised("median", median);
     promised("99th percentile", p99);

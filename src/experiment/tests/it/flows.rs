@@ -3,9 +3,10 @@
 use indoc::indoc;
 
 use edgelag_experiment::{
-    self as experiment, Check, Doubt, FigureValue, Figures, Lack, Missing, Results, Scope, Status,
+    self as experiment, CaseMetrics, Check, Doubt, Lack, MetricValue, Missing, Results, Scope,
+    Status,
 };
-use edgelag_model::case::{Break, Cities, Figure, Measure, Period, Selection, Stat};
+use edgelag_model::case::{FlowFailure, LocationFilter, Measure, Metric, Period, Selection, Stat};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 use edgelag_test_support::fixtures::flows::{CACHED_SITE, SIGNUP};
@@ -29,8 +30,8 @@ impl Run {
         Run { scenario, results }
     }
 
-    fn get(&self, selection: impl Into<Selection>) -> Result<FigureValue, Missing> {
-        Figures::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
+    fn get(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
+        CaseMetrics::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
     }
 
     #[track_caller]
@@ -49,38 +50,39 @@ fn with_two_retries() -> String {
     SIGNUP.replace("retries = 3", "retries = 2")
 }
 
-fn by_cause(cause: Break) -> Figure {
-    Figure::Other(Measure::flow_failures_by(cause))
+fn by_cause(cause: FlowFailure) -> Metric {
+    Metric::Other(Measure::flow_failures_by(cause))
 }
 
 /// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
 #[test]
 fn unbroken_flows_have_a_time_and_retries() {
     let run = Run::new(SIGNUP);
-    let most_retries = Figure::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
+    let most_retries = Metric::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
 
-    assert_eq!(run.number(Figure::FlowFailures), 0.0);
-    assert_near(run.number(Figure::FlowTime(Stat::Mean)), 1.7);
-    assert_near(run.number(Figure::FLOW_P99), 3.2);
-    assert_eq!(run.number(Figure::FlowRetries), 1.5);
+    assert_eq!(run.number(Metric::FlowFailures), 0.0);
+    assert_near(run.number(Metric::FlowTime(Stat::Mean)), 1.7);
+    assert_near(run.number(Metric::FLOW_P99), 3.2);
+    assert_eq!(run.number(Metric::FlowRetries), 1.5);
     assert_eq!(run.number(most_retries), 3.0);
 }
 
 /// The last attempt is after 2.2 s, so all flows from `a` break, although they read at `b`.
 #[test]
-fn broken_flows_count_by_cause_and_where_their_users_are() {
+fn failed_flows_count_by_cause_and_where_their_users_are() {
     let run = Run::new(&with_two_retries());
-    let at =
-        |city: &str| Selection::new(Figure::FlowFailures).in_cities(Cities::One(city.to_owned()));
+    let at = |city: &str| {
+        Selection::new(Metric::FlowFailures).at_locations(LocationFilter::One(city.to_owned()))
+    };
 
-    assert_eq!(run.number(Figure::FlowFailures), 0.5);
-    assert_eq!(run.number(by_cause(Break::ReadYourWrites)), 0.5);
+    assert_eq!(run.number(Metric::FlowFailures), 0.5);
+    assert_eq!(run.number(by_cause(FlowFailure::ReadYourWrites)), 0.5);
     assert_eq!(run.number(at("a")), 1.0);
     assert_eq!(run.number(at("b")), 0.0);
-    assert_near(run.number(Figure::FLOW_P99), 0.2);
+    assert_near(run.number(Metric::FLOW_P99), 0.2);
 
     let impossible = Err(Missing::Untested(Lack::Provocation));
-    assert_eq!(run.get(by_cause(Break::TooNew)), impossible);
+    assert_eq!(run.get(by_cause(FlowFailure::TooNew)), impossible);
 }
 
 #[test]
@@ -88,18 +90,18 @@ fn flows_that_all_break_meet_no_threshold_for_their_time() {
     let only_at_a = with_two_retries().replace(r#"at = ["a", "b"]"#, "at = 'a'");
     assert_eq!(
         check("flow_time.p99 < 9s", &only_at_a).value,
-        Err(Missing::NoAnswers)
+        Err(Missing::NoResponses)
     );
 }
 
 /// With n independent chances, the bound for an event that never occurred is 1 − 0.05^(1/n). There
 /// are 4 × 5 deployments, not 10,000 visits; but each of 4 × 200 signups tests its own write.
 #[test]
-fn the_bound_for_no_broken_flow_follows_from_the_number_of_changes() {
+fn the_bound_for_no_failed_flow_follows_from_the_number_of_changes() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
-        let broken = Run::new(text).get(Figure::FlowFailures).unwrap().estimate;
-        assert_eq!(broken.value, 0.0);
-        let (_, bound) = broken.interval.unwrap();
+        let failed = Run::new(text).get(Metric::FlowFailures).unwrap().estimate;
+        assert_eq!(failed.value, 0.0);
+        let (_, bound) = failed.interval.unwrap();
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
     }
 
@@ -153,7 +155,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     let untested = Missing::Untested(Lack::Changes);
 
     for text in [never.clone(), format!("{never}{own}")] {
-        assert_eq!(Run::new(&text).get(Figure::FlowFailures), Err(untested));
+        assert_eq!(Run::new(&text).get(Metric::FlowFailures), Err(untested));
         for threshold in ["flow_failures == 0", "flow_failures < 99%"] {
             assert_eq!(
                 check(threshold, &text).doubt,
@@ -196,9 +198,9 @@ fn flows_that_cannot_break_are_not_shown_as_good() {
 #[test]
 fn a_deployment_counts_only_if_it_is_named_or_breaks() {
     let run = Run::new(CACHED_SITE);
-    assert_eq!(run.number(Figure::FLOW_P99), 0.0);
+    assert_eq!(run.number(Metric::FLOW_P99), 0.0);
     assert_near(
-        run.number(Selection::new(Figure::FLOW_P99).of_flow("deploy")),
+        run.number(Selection::new(Metric::FLOW_P99).of_flow("deploy")),
         5.0,
     );
 
@@ -212,17 +214,17 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         start = '0s'
         for = '600s'
     "};
-    let broken = Run::new(&format!("{cut_off}{fault}"))
-        .get(Figure::FlowFailures)
+    let failed = Run::new(&format!("{cut_off}{fault}"))
+        .get(Metric::FlowFailures)
         .unwrap();
 
-    assert_eq!(broken.value(), 1.0);
-    assert_eq!(broken.flow.as_deref(), Some("deploy"));
+    assert_eq!(failed.value(), 1.0);
+    assert_eq!(failed.flow.as_deref(), Some("deploy"));
 }
 
 /// The users' own site is down for 20 of 100 s, so their first step fails at once.
 #[test]
-fn with_a_fault_the_figure_is_that_during_it() {
+fn with_a_fault_the_metric_is_that_during_it() {
     let text = r#"
 trials = 3
 warmup = "0s"
@@ -243,10 +245,10 @@ start = "40s"
 for = "20s"
 "#;
     let run = Run::new(text);
-    let in_period = |period| run.number(Selection::new(Figure::FlowFailures).in_period(period));
+    let in_period = |period| run.number(Selection::new(Metric::FlowFailures).in_period(period));
 
-    assert_eq!(run.number(Figure::FlowFailures), 1.0);
-    assert_eq!(run.number(by_cause(Break::Error)), 1.0);
+    assert_eq!(run.number(Metric::FlowFailures), 1.0);
+    assert_eq!(run.number(by_cause(FlowFailure::Error)), 1.0);
     assert_eq!(in_period(Period::Before), 0.0);
     assert_eq!(in_period(Period::After), 0.0);
     assert_eq!(in_period(Period::WholeRun), 0.2);

@@ -153,9 +153,9 @@ fn intervals_of_reads_and_writes_contain_the_true_percentiles() {
     for seed in 1..=RUNS {
         let summary = summarize(EIGHT_CITIES, &[format!("seed={seed}")]);
         for (op, stat) in PERCENTILES {
-            let truth = long_run.find("kv", op, "latency", stat).unwrap().value;
+            let true_value = long_run.find("kv", op, "latency", stat).unwrap().value;
             let estimate = summary.find("kv", op, "latency", stat).unwrap();
-            *covered.entry((op, stat)).or_default() += u32::from(contains(estimate, truth));
+            *covered.entry((op, stat)).or_default() += u32::from(contains(estimate, true_value));
         }
     }
 

@@ -3,7 +3,7 @@
 use edgelag_base::{LocationIx, Time};
 use edgelag_report::charts::Tone;
 use edgelag_report::text::format::capitalized;
-use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::oracle::{Cause, ResponseSource};
 use edgelag_sim::{StepKind, Tier};
 
 use super::draft::Draft;
@@ -50,7 +50,7 @@ impl Cache {
         let upper_had_expired = facts.snapshot.past_ttl || path.upper_failed;
         let first_had_expired = matches!(
             facts.source,
-            AnswerSource::Revalidating | AnswerSource::StaleIfError
+            ResponseSource::Revalidating | ResponseSource::StaleIfError
         );
 
         let mut caches = Vec::new();
@@ -224,7 +224,7 @@ impl Cache {
         }
 
         let facts = draft.context.facts;
-        let has_failed = facts.source == AnswerSource::StaleIfError
+        let has_failed = facts.source == ResponseSource::StaleIfError
             || facts.cause == Cause::StaleIfError
             || facts.value_path.upper_failed;
         if has_failed {

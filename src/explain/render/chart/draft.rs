@@ -30,10 +30,10 @@ impl<'a> Draft<'a> {
         }
     }
 
-    pub(super) fn begin_lane(&mut self, place: String) {
+    pub(super) fn begin_lane(&mut self, location: String) {
         self.sheet.begin_lane(match &self.key {
-            Some(key) => format!("{place}: {key}"),
-            None => place,
+            Some(key) => format!("{location}: {key}"),
+            None => location,
         });
     }
 

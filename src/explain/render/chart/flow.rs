@@ -3,7 +3,7 @@
 
 use edgelag_base::{Duration, Time};
 use edgelag_experiment::fault_label;
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
 use edgelag_report::charts::{Chart, Plot, Tone};
 use edgelag_report::text::names::city;
@@ -30,7 +30,7 @@ pub(in crate::render) fn chart(context: &FlowContext, name: String, subtitle: St
     let facts = context.facts;
     let mut sheet = Sheet::around(facts.last.operation.ended());
 
-    if context.cause() == Break::Error {
+    if context.cause() == FlowFailure::Error {
         add_faults(&mut sheet, context);
     } else if !facts.flow().was_removed {
         add_keys(&mut sheet, context);
@@ -58,11 +58,11 @@ fn reason(context: &FlowContext) -> &'static str {
     }
 
     match context.cause() {
-        Break::TooNew => "the old value is no longer kept",
-        Break::TooOld if context.has_two_keys() => "one key is new, one is old",
-        Break::TooOld => "a read goes back to the old value",
-        Break::ReadYourWrites => "the user's write is not visible",
-        Break::Error => "a step fails",
+        FlowFailure::TooNew => "the old value is no longer kept",
+        FlowFailure::TooOld if context.has_two_keys() => "one key is new, one is old",
+        FlowFailure::TooOld => "a read goes back to the old value",
+        FlowFailure::ReadYourWrites => "the user's write is not visible",
+        FlowFailure::Error => "a step fails",
     }
 }
 
@@ -89,7 +89,8 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
             continue;
         };
 
-        let is_kept = context.cause() == Break::TooNew && step.step == context.facts.last.step;
+        let is_kept =
+            context.cause() == FlowFailure::TooNew && step.step == context.facts.last.step;
         if is_kept && context.keep() > Duration::ZERO {
             // For a while the store has both values, so each gets a lane.
             sheet.begin_lane(format!("{lane} (old)"));
@@ -102,7 +103,7 @@ fn add_keys(sheet: &mut Sheet, context: &FlowContext) {
         sheet.period(write.committed..Time::NEVER, Tone::New, "new value");
 
         // The user's lane has the user's own write.
-        if context.cause() != Break::ReadYourWrites {
+        if context.cause() != FlowFailure::ReadYourWrites {
             let text = commit_in_words(context, &key, write, first_commit);
             sheet.step(write.committed, Tone::Neutral, text);
         }
@@ -240,7 +241,7 @@ fn add_step(sheet: &mut Sheet, context: &FlowContext, step: usize) {
 /// dropped. Such a version has a name of its own, like a script with a hash, so the user gets no
 /// other one.
 fn finds_version_gone(context: &FlowContext, step: usize, attempt: &Record) -> bool {
-    context.cause() == Break::TooNew
+    context.cause() == FlowFailure::TooNew
         && context.keep() > Duration::ZERO
         && step == context.facts.last.step
         && tone_of(context, step, attempt) == Tone::New
@@ -266,7 +267,7 @@ fn tone_of(context: &FlowContext, step: usize, attempt: &Record) -> Tone {
     if attempt.failure().is_some() {
         return Tone::Failed;
     }
-    if context.cause() == Break::Error {
+    if context.cause() == FlowFailure::Error {
         return Tone::Neutral;
     }
     if context.facts.flow().was_removed && step != context.facts.last.step {
@@ -290,8 +291,8 @@ fn first_attempt_in_words(context: &FlowContext, step: usize, attempt: &Record) 
         OpKind::Update => "updates",
         OpKind::Delete => "deletes",
     };
-    let place = city(&context.case.locations[attempt.location]);
-    let mut text = format!("In {place}, the user {verb} {}", context.key(step));
+    let location = city(&context.case.locations[attempt.location]);
+    let mut text = format!("In {location}, the user {verb} {}", context.key(step));
 
     if let Some(previous) = step.checked_sub(1)
         && context.spec().steps[step].after.is_some()
@@ -343,7 +344,7 @@ fn ending(context: &FlowContext) -> String {
     }
 
     let needed = match context.cause() {
-        Break::TooNew => "old",
+        FlowFailure::TooNew => "old",
         _ => "new",
     };
 

@@ -9,7 +9,7 @@ mod sheet;
 use edgelag_base::Time;
 use edgelag_model::workload::OpKind;
 use edgelag_report::charts::{Chart, Plot, Tone};
-use edgelag_sim::oracle::{AnswerSource, Cause};
+use edgelag_sim::oracle::{Cause, ResponseSource};
 
 use super::detour::served_elsewhere;
 use super::read_context::ReadContext;
@@ -130,7 +130,7 @@ fn add_read(draft: &mut Draft) {
             text += &format!(" An outage redirects the read to {server}.");
         }
     }
-    if facts.source == AnswerSource::Coalesced || facts.cause == Cause::Coalesced {
+    if facts.source == ResponseSource::Coalesced || facts.cause == Cause::Coalesced {
         text += " It shares the answer to an earlier read.";
     }
     draft.sheet.step(at, Tone::Old, text);

@@ -50,7 +50,7 @@ pub(super) fn add(draft: &mut Draft) {
     // With caches, one answer is enough, and none if it was right when it was given.
     let is_behind = facts.snapshot.read_at >= facts.missed.committed;
     let is_cached = has_cache(&context);
-    let answers_shown = if is_cached {
+    let responses_shown = if is_cached {
         usize::from(is_behind)
     } else {
         shown.len()
@@ -71,9 +71,9 @@ pub(super) fn add(draft: &mut Draft) {
             add_loss(draft, holder, setback);
         }
 
-        if position < answers_shown {
-            let mut text = answer_in_words(draft, source);
-            if position + 1 == answers_shown && sources.len() > answers_shown {
+        if position < responses_shown {
+            let mut text = response_in_words(draft, source);
+            if position + 1 == responses_shown && sources.len() > responses_shown {
                 text += &format!(" In all, {} replicas answer.", sources.len());
             }
             draft.sheet.step(source.read_at, Tone::Neutral, text);
@@ -108,15 +108,15 @@ fn sources(context: &ReadContext) -> Vec<Source> {
     let path = &facts.value_path;
 
     let mut sources: Vec<Source> = Vec::new();
-    for answer in &path.answers {
+    for response in &path.responses {
         let answering = facts
             .holders
             .iter()
-            .find(|holder| holder.replica == answer.replica);
+            .find(|holder| holder.replica == response.replica);
         if let Some(&holder) = answering
             && sources.iter().all(|source| source.holder != holder)
         {
-            let read_at = answer.read_at;
+            let read_at = response.read_at;
             sources.push(Source { holder, read_at });
         }
     }
@@ -242,9 +242,9 @@ fn add_arrival(draft: &mut Draft, holder: ReplicaReceipt, time: Time) {
     draft.sheet.step(time, Tone::Neutral, text);
 }
 
-fn answer_in_words(draft: &Draft, source: Source) -> String {
+fn response_in_words(draft: &Draft, source: Source) -> String {
     let context = &draft.context;
-    let answer = format!(
+    let response = format!(
         "The replica in {} answers with {}, {}.",
         draft.city(source.holder.at),
         draft.the_old_value(),
@@ -254,13 +254,13 @@ fn answer_in_words(draft: &Draft, source: Source) -> String {
     if is_new_when_read(context, source) {
         return match context.facts.read_rule {
             Some(ReadRule::Past(_)) => {
-                format!("{answer} It has the new one, but reads at an earlier time.")
+                format!("{response} It has the new one, but reads at an earlier time.")
             }
-            _ => answer,
+            _ => response,
         };
     }
     if arrival(context, source).is_none() {
-        return format!("{answer} It does not catch up before the trial ends.");
+        return format!("{response} It does not catch up before the trial ends.");
     }
-    answer
+    response
 }

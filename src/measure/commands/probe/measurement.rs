@@ -255,8 +255,8 @@ impl<'a> Probe<'a> {
         start: Instant,
         process: io::Result<Process>,
     ) -> TimedOperation<'a> {
-        let answer = self.finish(process);
-        let value = match &answer {
+        let response = self.finish(process);
+        let value = match &response {
             Ok(output) => self.value_in(&output.text),
             Err(_) => Value::Unknown,
         };
@@ -266,7 +266,7 @@ impl<'a> Probe<'a> {
             kind: OpKind::Read,
             value,
             start,
-            end: answer.map(|output| output.ended),
+            end: response.map(|output| output.ended),
         }
     }
 

@@ -49,7 +49,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
         probe.key
     ));
 
-    problems::warn_of_answers(&measurement, args);
+    problems::warn_of_responses(&measurement, args);
     problems::warn_of_late_reads(&measurement);
     if let Some(code) = signals.exit_code() {
         if problems::check_writes(&measurement).is_ok() {

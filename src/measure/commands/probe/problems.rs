@@ -14,7 +14,7 @@ use crate::args::ProbeArgs;
 const TOLERATED_LATE_SHARE: f64 = 0.1;
 
 /// Warns of failed operations and of missing values, each with a count and the first example.
-pub(super) fn warn_of_answers(measurement: &Measurement, args: &ProbeArgs) {
+pub(super) fn warn_of_responses(measurement: &Measurement, args: &ProbeArgs) {
     warn_of_failures(&measurement.writes(), "writes");
 
     for location in args.get.iter().map(|get| &get.location).unique() {
@@ -88,7 +88,7 @@ pub(super) fn warn_of_unsent_writes(measurement: &Measurement, planned: u32) {
 
 /// Fails if no measured write has succeeded: then no read can be stale, whatever the store does.
 pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
-    if has_answer(&measurement.writes()) {
+    if has_response(&measurement.writes()) {
         return Ok(());
     }
     Err(CliError::user(
@@ -99,7 +99,7 @@ pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
 /// Fails if a location has no successful read.
 pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result<(), CliError> {
     for get in &args.get {
-        if !has_answer(&measurement.reads_at(&get.location)) {
+        if !has_response(&measurement.reads_at(&get.location)) {
             return Err(CliError::user(format!(
                 "nothing was measured at {}: no read succeeded",
                 get.location
@@ -109,6 +109,6 @@ pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result
     Ok(())
 }
 
-fn has_answer(operations: &[&TimedOperation]) -> bool {
+fn has_response(operations: &[&TimedOperation]) -> bool {
     operations.iter().any(|operation| operation.end.is_ok())
 }

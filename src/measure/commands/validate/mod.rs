@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use edgelag_cli::args::ExecutionArgs;
-use edgelag_cli::failure::{CliError, FAILED, UNDECIDED};
+use edgelag_cli::failure::{CliError, FAILED, INCONCLUSIVE};
 use edgelag_cli::folder::OutputFile;
 use edgelag_cli::output::{print_document, print_json, print_message, print_results};
 use edgelag_cli::progress::{Progress, ProgressDisplay};
@@ -19,7 +19,7 @@ use edgelag_experiment::run;
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 
-use crate::args::{CardFormat, ValidateArgs, places};
+use crate::args::{CardFormat, ValidateArgs, aliases};
 use crate::card::{validation, validation_chart, validation_json};
 use crate::commands::files::{is_history, print_warnings, read_measurements};
 use crate::measured::Purpose;
@@ -37,8 +37,8 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
 
     let scenario = &subject.loaded.scenario;
     let case = only_case(scenario)?;
-    let places = places(&args.location);
-    let mut locator = Locator::new(case, &places);
+    let aliases = aliases(&args.location);
+    let mut locator = Locator::new(case, &aliases);
 
     let (histories, other_files): (Vec<PathBuf>, Vec<PathBuf>) = args
         .files
@@ -50,7 +50,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         values: mut observations,
         warnings,
         omissions,
-    } = observations(files, &places).map_err(CliError::user)?;
+    } = observations(files, &aliases).map_err(CliError::user)?;
     for observation in &mut observations {
         // A value without a location is about all locations together.
         if !observation.location.is_empty() {
@@ -179,6 +179,6 @@ fn exit_code(verdict: Conformity) -> ExitCode {
     match verdict {
         Conformity::Pass => ExitCode::SUCCESS,
         Conformity::Fail => ExitCode::from(FAILED),
-        Conformity::Inconclusive => ExitCode::from(UNDECIDED),
+        Conformity::Inconclusive => ExitCode::from(INCONCLUSIVE),
     }
 }

@@ -6,9 +6,9 @@ use edgelag_cli::failure::CliError;
 use edgelag_model::case::Case;
 use edgelag_stats::Estimate;
 
-use crate::file::unused_places;
+use crate::aliases::{LocationAliases, location};
+use crate::file::unused_aliases;
 use crate::observation::Observation;
-use crate::places::{Places, location};
 
 /// A measured value and its counterpart in the simulation.
 pub(super) struct Prediction {
@@ -21,34 +21,34 @@ pub(super) struct Prediction {
 pub(super) struct Locator<'a> {
     case: &'a Case,
     /// The values of `--location`.
-    places: &'a Places,
-    /// The keys of `places` that it was asked for.
+    aliases: &'a LocationAliases,
+    /// The keys of `aliases` that it was asked for.
     located: BTreeSet<&'a str>,
 }
 
 impl<'a> Locator<'a> {
-    pub(super) fn new(case: &'a Case, places: &'a Places) -> Locator<'a> {
+    pub(super) fn new(case: &'a Case, aliases: &'a LocationAliases) -> Locator<'a> {
         Locator {
             case,
-            places,
+            aliases,
             located: BTreeSet::new(),
         }
     }
 
     /// A warning for each `--location` that nothing has needed so far: probably a typing error.
     pub(super) fn warnings(&self) -> Vec<String> {
-        unused_places(self.places, &self.located)
+        unused_aliases(self.aliases, &self.located)
     }
 
     /// The location that a name or an address stands for, as the scenario spells it.
     pub(super) fn locate(&mut self, name: &str) -> Result<String, CliError> {
-        if let Some((key, _)) = self.places.get_key_value(name) {
+        if let Some((key, _)) = self.aliases.get_key_value(name) {
             self.located.insert(key);
         }
 
-        let place = location(name, self.places);
+        let location_name = location(name, self.aliases);
         for known in &self.case.locations {
-            if known.name.eq_ignore_ascii_case(&place) {
+            if known.name.eq_ignore_ascii_case(&location_name) {
                 return Ok(known.name.clone());
             }
         }

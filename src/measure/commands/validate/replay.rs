@@ -20,7 +20,7 @@ use super::prediction::{Locator, Prediction};
 use crate::commands::files::read_history;
 use crate::history::History;
 use crate::observation::Observation;
-use crate::observations::judged;
+use crate::observations::checked;
 
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
@@ -49,7 +49,7 @@ impl Replay<'_, '_> {
         }
 
         let mut observations =
-            judged(&history).map_err(|problem| CliError::user(format!("{file}: {problem}")))?;
+            checked(&history).map_err(|problem| CliError::user(format!("{file}: {problem}")))?;
         if observations.is_empty() {
             return Err(CliError::user(format!(
                 "{file}: it has no successful reads"
@@ -91,7 +91,7 @@ impl Replay<'_, '_> {
 
         let (case, trial) = record(&scenario, &FIRST_TRIAL)?;
         let simulated = as_history(case, &trial)?;
-        judged(&simulated).map_err(CliError::user)
+        checked(&simulated).map_err(CliError::user)
     }
 
     fn trace_of(&mut self, history: &History) -> Result<String, CliError> {

@@ -14,7 +14,7 @@ use crate::text::table::words;
 /// The meaning of a column.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Column {
-    Place,
+    Location,
     Operation,
     /// One of several servers or processes that share the traffic.
     Instance,
@@ -52,7 +52,7 @@ impl Column {
 
         match words[..] {
             ["location" | "region" | "place" | "site" | "pop" | "colo" | "city" | "zone"] => {
-                Column::Place
+                Column::Location
             }
             ["operation" | "op" | "method" | "command" | "verb"] => Column::Operation,
             ["instance" | "host" | "pod" | "node" | "server"] => Column::Instance,

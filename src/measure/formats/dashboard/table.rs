@@ -112,8 +112,8 @@ impl Layout {
             repeats_traffic: false,
             values: BTreeMap::new(),
         };
-        let place = self.text(row, Column::Place);
-        if let Some(total) = [&empty.instance, &place]
+        let location_name = self.text(row, Column::Location);
+        if let Some(total) = [&empty.instance, &location_name]
             .into_iter()
             .find(|it| is_total(it))
         {
@@ -151,7 +151,7 @@ impl Layout {
             window.check()?;
         }
         for (operation, window) in by_operation {
-            windows.add(Group::new(Some(&place), operation), window);
+            windows.add(Group::new(Some(&location_name), operation), window);
         }
         Ok(())
     }

@@ -154,7 +154,7 @@ impl Windows {
             let mut rate = rates.iter().sum::<f64>() / rates.len().max(1) as f64;
             // A total includes the reads and the writes, which come before it.
             if group.operation == Operation::Any
-                && let Some(counted) = traffic.by_place.get(&group.place)
+                && let Some(counted) = traffic.by_location.get(&group.location_name)
             {
                 rate = (rate - counted.total()).max(0.0);
             }
@@ -214,7 +214,7 @@ fn add_each(
     seconds: Option<f64>,
     measured: &mut Measured,
 ) -> Result<(), Defect> {
-    let place = group.place.as_deref();
+    let location_name = group.location_name.as_deref();
     for (nth, window) in (1..).zip(windows) {
         let row = (windows.len() > 1).then(|| window.label(nth));
         let count = window.weight.count(seconds);
@@ -229,7 +229,7 @@ fn add_each(
             measured.observations.push(Observation {
                 operation: group.operation.simulated().name(),
                 row: row.clone(),
-                ..Observation::for_reads(metric, place, share_estimate(share, count))
+                ..Observation::for_reads(metric, location_name, share_estimate(share, count))
             });
         }
         measured
@@ -249,7 +249,7 @@ fn add_each(
         let estimate = plain_estimate(rate, seconds.map(|seconds| rate * seconds));
         measured.observations.push(Observation {
             row: (origin_requests.len() > 1).then(|| excerpt(date)),
-            ..Observation::for_reads(MetricName::OriginRequests, place, estimate)
+            ..Observation::for_reads(MetricName::OriginRequests, location_name, estimate)
         });
     }
     Ok(())

@@ -10,7 +10,7 @@ pub(super) struct Resource {
 }
 
 impl Resource {
-    pub(super) fn place(&self) -> Option<&str> {
+    pub(super) fn location_name(&self) -> Option<&str> {
         self.attributes
             .text(&["cloud.region", "cloud.availability_zone", "host.name"])
     }

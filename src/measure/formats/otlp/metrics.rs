@@ -129,10 +129,10 @@ impl Export {
             let next = self.resources.len();
             let attributes = sender.resource.attributes.clone();
             let index = *self.resources.entry(attributes).or_insert(next);
-            let place = sender.resource.place().map(excerpt);
+            let location_name = sender.resource.location_name().map(excerpt);
 
             for metric in sender.scope_metrics.iter().flat_map(|scope| &scope.metrics) {
-                has_times |= self.add_metric(metric, index, place.as_deref())?;
+                has_times |= self.add_metric(metric, index, location_name.as_deref())?;
             }
         }
 
@@ -148,7 +148,7 @@ impl Export {
         &mut self,
         metric: &Metric,
         resource: usize,
-        place: Option<&str>,
+        location_name: Option<&str>,
     ) -> Result<bool, Skip> {
         let (Some(data), Some(unit)) = (&metric.histogram, metric.nanos_per_unit()) else {
             return Ok(false);
@@ -161,7 +161,7 @@ impl Export {
         let temporality = data.aggregation_temporality.as_ref();
         let is_delta = temporality.is_some_and(|it| it.is(1, "AGGREGATION_TEMPORALITY_DELTA"));
         for point in &data.data_points {
-            let histogram = point.histogram(place, unit)?;
+            let histogram = point.histogram(location_name, unit)?;
             if is_delta {
                 self.deltas.add(histogram);
                 continue;
@@ -192,7 +192,7 @@ impl Metric {
 }
 
 impl DataPoint {
-    fn histogram(&self, place: Option<&str>, unit: f64) -> Result<Histogram, Skip> {
+    fn histogram(&self, location_name: Option<&str>, unit: f64) -> Result<Histogram, Skip> {
         let bounds = &self.explicit_bounds;
         let are_valid = bounds.is_sorted() && bounds.iter().all(|bound| is_amount(bound * unit));
         if !are_valid || self.bucket_counts.len() != bounds.len() + 1 {
@@ -224,7 +224,7 @@ impl DataPoint {
             .attributes
             .text(&["cache", "cache.status", "cache_status"]);
         Ok(Histogram {
-            group: Group::new(place, word.map_or(Operation::Any, Operation::named)),
+            group: Group::new(location_name, word.map_or(Operation::Any, Operation::named)),
             outcome: status.map(Outcome::from_status),
             cache: cache.and_then(CacheStatus::named),
             buckets,

@@ -7,11 +7,11 @@ use std::rc::Rc;
 use serde::Deserialize;
 
 use super::common::{Attributes, Enumerated, Integer, Resource};
+use crate::aliases::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER};
 use crate::distribution::Distribution;
 use crate::error::Defect;
 use crate::measured::{Group, Measured, Operation, TimeKind};
 use crate::outcome::Outcome;
-use crate::places::{Ends, UNNAMED_CLIENT, UNNAMED_SERVER};
 use crate::reading::{Format, Input, Reading};
 use crate::request_log::{Recorder, Request, RequestLog};
 use crate::text::number::nanos_to_seconds;
@@ -78,7 +78,7 @@ struct SpanId {
 struct Span {
     id: SpanId,
     parent: Option<SpanId>,
-    place: Option<Rc<str>>,
+    location_name: Option<Rc<str>>,
     is_client: bool,
     operation: Operation,
     outcome: Outcome,
@@ -120,9 +120,12 @@ impl Batch {
     fn into_spans(self) -> Result<Vec<Span>, Skip> {
         let mut spans = Vec::new();
         for sender in self.resource_spans {
-            let place: Option<Rc<str>> = sender.resource.place().map(|name| excerpt(name).into());
+            let location_name: Option<Rc<str>> = sender
+                .resource
+                .location_name()
+                .map(|name| excerpt(name).into());
             for span in sender.scope_spans.into_iter().flat_map(|scope| scope.spans) {
-                spans.push(span.into_span(place.clone())?);
+                spans.push(span.into_span(location_name.clone())?);
             }
         }
         Ok(spans)
@@ -130,7 +133,7 @@ impl Batch {
 }
 
 impl WrittenSpan {
-    fn into_span(self, place: Option<Rc<str>>) -> Result<Span, Skip> {
+    fn into_span(self, location_name: Option<Rc<str>>) -> Result<Span, Skip> {
         let start = self.start_time_unix_nano.unsigned();
         let end = self.end_time_unix_nano.unsigned();
         let Some((start, end)) = start.zip(end).filter(|(start, end)| start <= end) else {
@@ -162,7 +165,7 @@ impl WrittenSpan {
                 span: self.span_id,
             },
             parent,
-            place,
+            location_name,
             is_client: self.kind.is_some_and(|kind| kind.is(3, "SPAN_KIND_CLIENT")),
             operation: Operation::named(self.name.split(' ').next().unwrap_or_default()),
             outcome,
@@ -177,7 +180,7 @@ fn requests(spans: &Spans) -> RequestLog {
     let mut requests = RequestLog::new(Recorder::Client);
     for root in spans.values().filter(|span| span.parent.is_none()) {
         requests.add(Request {
-            place: root.place.as_deref(),
+            location_name: root.location_name.as_deref(),
             key: root.key.as_deref(),
             ..Request::new(root.at, root.operation, root.outcome)
         });
@@ -224,8 +227,16 @@ fn add_round_trips(spans: &Spans, measured: &mut Measured) {
         };
 
         let ends = Ends {
-            from: client.place.as_deref().unwrap_or(UNNAMED_CLIENT).to_owned(),
-            to: server.place.as_deref().unwrap_or(UNNAMED_SERVER).to_owned(),
+            from: client
+                .location_name
+                .as_deref()
+                .unwrap_or(UNNAMED_CLIENT)
+                .to_owned(),
+            to: server
+                .location_name
+                .as_deref()
+                .unwrap_or(UNNAMED_SERVER)
+                .to_owned(),
         };
         // A client that has given up is done before its server.
         if client.nanos >= server.nanos {

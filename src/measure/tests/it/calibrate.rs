@@ -10,13 +10,13 @@ mod variations;
 
 use indoc::formatdoc;
 
-use edgelag_measure::{Fragment, MeasurementFile, Places, Purpose, ReadError, fragment};
+use edgelag_measure::{Fragment, LocationAliases, MeasurementFile, Purpose, ReadError, fragment};
 use edgelag_test_support::lab::load_with_file;
 use edgelag_test_support::measured_times::{log, samples};
 
 fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
     let file = MeasurementFile::read(name, text.as_bytes(), Purpose::Calibration)?;
-    fragment(vec![file], &Places::new())
+    fragment(vec![file], &LocationAliases::new())
 }
 
 /// The part of a scenario for a file. A scenario with replicas at its sites can be loaded.

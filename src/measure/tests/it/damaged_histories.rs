@@ -91,10 +91,10 @@ fn lines_that_are_used_and_lines_that_are_reported_are_all_lines() {
         };
         accepted += 1;
 
-        let judged = history.operations.iter().filter(|it| it.has_succeeded());
+        let checked = history.operations.iter().filter(|it| it.has_succeeded());
         let skipped = history.skipped();
         let skipped: usize = skipped.iter().map(|it| it.count).sum();
-        assert_eq!(judged.count() + skipped, rows.len(), "{shown}");
+        assert_eq!(checked.count() + skipped, rows.len(), "{shown}");
 
         // No operation has vanished in another's line, and each knows its own line.
         assert_eq!(

@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use edgelag_base::Failure;
 
-use crate::case::Break;
+use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
@@ -94,13 +94,13 @@ edgelag_base::named! {
         /// Operations to which the store responded with an error.
         StoreError = Failure::StoreError.name(),
         /// Flows that required a version that was no longer kept.
-        TooNew = Break::TooNew.name(),
+        TooNew = FlowFailure::TooNew.name(),
         /// Flows that found an older version than they required.
-        TooOld = Break::TooOld.name(),
+        TooOld = FlowFailure::TooOld.name(),
         /// Flows that missed their own write.
-        ReadYourWrites = Break::ReadYourWrites.name(),
+        ReadYourWrites = FlowFailure::ReadYourWrites.name(),
         /// Flows in which an operation failed.
-        Error = Break::Error.name(),
+        Error = FlowFailure::Error.name(),
     }
 }
 
@@ -162,13 +162,13 @@ impl From<Failure> for Stat {
     }
 }
 
-impl From<Break> for Stat {
-    fn from(cause: Break) -> Stat {
+impl From<FlowFailure> for Stat {
+    fn from(cause: FlowFailure) -> Stat {
         match cause {
-            Break::TooNew => Stat::TooNew,
-            Break::TooOld => Stat::TooOld,
-            Break::ReadYourWrites => Stat::ReadYourWrites,
-            Break::Error => Stat::Error,
+            FlowFailure::TooNew => Stat::TooNew,
+            FlowFailure::TooOld => Stat::TooOld,
+            FlowFailure::ReadYourWrites => Stat::ReadYourWrites,
+            FlowFailure::Error => Stat::Error,
         }
     }
 }

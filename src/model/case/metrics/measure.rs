@@ -2,19 +2,19 @@
 
 use edgelag_base::Failure;
 
-use super::{Metric, MetricName, MetricUnit, OpLabel, Stat};
-use crate::case::Break;
+use super::{MetricDefinition, MetricName, MetricUnit, OpLabel, Stat};
+use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
 /// A statistic of a metric for an operation, such as the p99 of the latency of reads.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Measure {
-    /// One of [`Metric::ops`].
+    /// One of [`MetricDefinition::ops`].
     pub op: OpLabel,
     /// The metric, which also determines the unit.
     pub metric: MetricName,
-    /// One of the statistics that [`Metric::stats_at`] lists.
+    /// One of the statistics that [`MetricDefinition::stats_at`] lists.
     pub stat: Stat,
 }
 
@@ -80,7 +80,7 @@ impl Measure {
     }
 
     /// The share of flows that failed for one cause.
-    pub fn flow_failures_by(cause: Break) -> Measure {
+    pub fn flow_failures_by(cause: FlowFailure) -> Measure {
         Measure::FLOW_FAILURES.with_stat(cause.into())
     }
 
@@ -99,7 +99,7 @@ impl Measure {
     }
 
     /// The entry of its metric in the table of metrics.
-    pub fn definition(self) -> &'static Metric {
+    pub fn definition(self) -> &'static MetricDefinition {
         self.metric.definition()
     }
 

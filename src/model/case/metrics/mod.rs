@@ -69,7 +69,7 @@ pub enum Independent {
 
 /// A metric of `summary.csv`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Metric {
+pub struct MetricDefinition {
     /// Its name in code.
     pub id: MetricName,
     /// Its name in `summary.csv`.
@@ -89,7 +89,7 @@ pub struct Metric {
     pub in_phases: &'static [Stat],
     /// Whether each location has these statistics, too.
     pub has_phases_at_locations: bool,
-    /// Operations that it is reported for. See [`Metric::default_op`].
+    /// Operations that it is reported for. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
     /// How comparisons rank its values.
     pub better: Better,
@@ -108,9 +108,9 @@ pub struct Metric {
     pub tested_by: TestedBy,
 }
 
-impl Metric {
+impl MetricDefinition {
     /// The metric with this name in `summary.csv`, if there is one.
-    pub fn from_name(name: &str) -> Option<&'static Metric> {
+    pub fn from_name(name: &str) -> Option<&'static MetricDefinition> {
         METRICS.iter().find(|metric| metric.name == name)
     }
 
@@ -151,7 +151,7 @@ impl Metric {
     }
 
     /// What a selection without an operation means: the row for all operations together, if that is
-    /// the first of [`Metric::ops`]. Otherwise `None`, which selects the row of each operation.
+    /// the first of [`MetricDefinition::ops`]. Otherwise `None`, which selects the row of each operation.
     pub fn default_op(&self) -> Option<OpLabel> {
         self.ops.first().copied().filter(|&op| op == OpLabel::All)
     }

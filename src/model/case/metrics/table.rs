@@ -8,7 +8,9 @@ use std::fmt;
 
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
-use super::{Better, Harm, Independent, Metric, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy};
+use super::{
+    Better, Harm, Independent, MetricDefinition, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy,
+};
 use crate::price::CostItem;
 
 // Statistics. The first one of a list is the default in thresholds.
@@ -78,8 +80,8 @@ const COST_PARTS: &[OpLabel] = &[
 ];
 
 /// A metric that is not yet reported anywhere.
-const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> Metric {
-    Metric {
+const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> MetricDefinition {
+    MetricDefinition {
         id,
         name,
         label: "",
@@ -107,8 +109,8 @@ const fn all_and_each_location(
     unit: MetricUnit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
-) -> Metric {
-    Metric {
+) -> MetricDefinition {
+    MetricDefinition {
         stats,
         at_locations: stats,
         ops,
@@ -123,8 +125,8 @@ const fn all_locations_only(
     unit: MetricUnit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
-) -> Metric {
-    Metric {
+) -> MetricDefinition {
+    MetricDefinition {
         stats,
         ops,
         ..with_defaults(id, name, unit)
@@ -137,8 +139,8 @@ const fn of_sites(
     name: &'static str,
     unit: MetricUnit,
     stats: &'static [Stat],
-) -> Metric {
-    Metric {
+) -> MetricDefinition {
+    MetricDefinition {
         at_locations: stats,
         ops: SITE,
         ..with_defaults(id, name, unit)
@@ -152,7 +154,7 @@ const fn of_anomalies(
     unit: MetricUnit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
-) -> Metric {
+) -> MetricDefinition {
     all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Writes)
         .less_is_better()
@@ -165,7 +167,7 @@ const fn of_failures(
     unit: MetricUnit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
-) -> Metric {
+) -> MetricDefinition {
     all_and_each_location(id, name, unit, stats, ops)
         .independent_events(Operations)
         .less_is_better()
@@ -177,8 +179,8 @@ const fn of_flows(
     name: &'static str,
     unit: MetricUnit,
     stats: &'static [Stat],
-) -> Metric {
-    Metric {
+) -> MetricDefinition {
+    MetricDefinition {
         stats,
         ops: SITE,
         is_of_flows: true,
@@ -186,78 +188,78 @@ const fn of_flows(
     }
 }
 
-impl Metric {
+impl MetricDefinition {
     /// Sets the statistics for single locations.
-    const fn at_locations(self, at_locations: &'static [Stat]) -> Metric {
-        Metric {
+    const fn at_locations(self, at_locations: &'static [Stat]) -> MetricDefinition {
+        MetricDefinition {
             at_locations,
             ..self
         }
     }
 
     /// Sets the statistics before, during and after incidents.
-    const fn in_phases(self, in_phases: &'static [Stat]) -> Metric {
-        Metric { in_phases, ..self }
+    const fn in_phases(self, in_phases: &'static [Stat]) -> MetricDefinition {
+        MetricDefinition { in_phases, ..self }
     }
 
     /// The same for each location, too.
-    const fn in_phases_at_locations(self, stats: &'static [Stat]) -> Metric {
-        Metric {
+    const fn in_phases_at_locations(self, stats: &'static [Stat]) -> MetricDefinition {
+        MetricDefinition {
             has_phases_at_locations: true,
             ..self.in_phases(stats)
         }
     }
 
-    const fn counts_traffic(self) -> Metric {
-        Metric {
+    const fn counts_traffic(self) -> MetricDefinition {
+        MetricDefinition {
             counts_traffic: true,
             ..self
         }
     }
 
-    const fn less_is_better(self) -> Metric {
-        Metric {
+    const fn less_is_better(self) -> MetricDefinition {
+        MetricDefinition {
             better: Better::Lower,
             ..self
         }
     }
 
-    const fn more_is_better(self) -> Metric {
-        Metric {
+    const fn more_is_better(self) -> MetricDefinition {
+        MetricDefinition {
             better: Better::Higher,
             ..self
         }
     }
 
-    const fn harm(self, from: Harm) -> Metric {
-        Metric {
+    const fn harm(self, from: Harm) -> MetricDefinition {
+        MetricDefinition {
             harm: Some(from),
             ..self.less_is_better()
         }
     }
 
     /// Sets the independent events behind a share.
-    const fn independent_events(self, independent: Independent) -> Metric {
-        Metric {
+    const fn independent_events(self, independent: Independent) -> MetricDefinition {
+        MetricDefinition {
             independent,
             ..self
         }
     }
 
-    const fn requires(self, requires: Prerequisite) -> Metric {
-        Metric { requires, ..self }
+    const fn requires(self, requires: Prerequisite) -> MetricDefinition {
+        MetricDefinition { requires, ..self }
     }
 
-    const fn tested_by(self, tested_by: TestedBy) -> Metric {
-        Metric { tested_by, ..self }
+    const fn tested_by(self, tested_by: TestedBy) -> MetricDefinition {
+        MetricDefinition { tested_by, ..self }
     }
 
-    const fn labeled(self, label: &'static str) -> Metric {
-        Metric { label, ..self }
+    const fn labeled(self, label: &'static str) -> MetricDefinition {
+        MetricDefinition { label, ..self }
     }
 
-    const fn means(self, meaning: &'static str) -> Metric {
-        Metric { meaning, ..self }
+    const fn means(self, meaning: &'static str) -> MetricDefinition {
+        MetricDefinition { meaning, ..self }
     }
 }
 
@@ -275,7 +277,7 @@ macro_rules! metrics {
             $(.$method:ident($($value:expr)?))*,
     )*) => {
         /// All metrics, in the order of `summary.csv`.
-        pub static METRICS: &[Metric] = &[$(
+        pub static METRICS: &[MetricDefinition] = &[$(
             $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
                 .labeled($label)
                 .means($meaning)
@@ -305,7 +307,7 @@ macro_rules! metrics {
 
             /// Its entry in the table of metrics.
             #[doc(hidden)]
-            pub const fn definition(self) -> &'static Metric {
+            pub const fn definition(self) -> &'static MetricDefinition {
                 &METRICS[self as usize]
             }
         }

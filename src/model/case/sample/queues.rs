@@ -108,7 +108,7 @@ impl UnknownQueue {
 struct Size {
     servers: f64,
     /// The number of requests that may wait; unlimited if `None`.
-    places: Option<u32>,
+    slots: Option<u32>,
 }
 
 /// Decides the [`QueueModel`] of each resource of a case.
@@ -139,9 +139,9 @@ impl<'a> QueueRules<'a> {
         let burst = self.largest_burst(resource, load.service);
         let highest = load.busy_in_incident.max(load.busy * self.swing);
         let waiting = waiting_probability(size.servers - burst, highest);
-        let may_reject = size.places.is_some_and(|places| {
+        let may_reject = size.slots.is_some_and(|slots| {
             let utilization = (highest / size.servers).min(1.0);
-            let exponent = f64::from(places) / MAX_VARIABILITY;
+            let exponent = f64::from(slots) / MAX_VARIABILITY;
             waiting * pow(utilization, exponent) > MAX_REJECTED
         });
         let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource);
@@ -223,7 +223,7 @@ impl<'a> QueueRules<'a> {
         let is_behind_caches = namespaces.any(|it| self.case.namespaces[it].has_caches());
 
         let at_least = load.busy * (1.0 - ERRORS_OF_OVERLOAD * load.error);
-        size.places.is_none()
+        size.slots.is_none()
             && !is_behind_caches
             && !self.needs.is_disturbed_by(Disturbance::Bursts)
             && at_least > size.servers * self.case.highest_factor()
@@ -378,18 +378,18 @@ impl Case {
                 servers: self.stations[station]
                     .servers
                     .map_or(f64::INFINITY, f64::from),
-                places: self.stations[station].queue,
+                slots: self.stations[station].queue,
             },
             Resource::Link(_) => Size {
                 servers: 1.0,
-                places: None,
+                slots: None,
             },
             // A quota rejects no more than one server for each request of a burst would.
             Resource::Quota(index, limit) => Size {
                 servers: self
                     .rate_limit(index, limit)
                     .map_or(f64::INFINITY, RateLimit::burst),
-                places: Some(0),
+                slots: Some(0),
             },
         }
     }

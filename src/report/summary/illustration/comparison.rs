@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Status};
-use edgelag_model::case::{Cities, Selection, Stat};
+use edgelag_model::case::{LocationFilter, Selection, Stat};
 use edgelag_scenario::Search;
 
 use super::source::{Source, spread};
@@ -55,7 +55,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         (Some(sweep), _) => Some(curve(source, name, series, sweep)),
         (_, Some(grid)) => Some(heatmap(source, name, series, grid)),
         // The impact of the partition has these bars for both sides.
-        _ if matches!(series.selection.cities, Cities::Side(_)) => None,
+        _ if matches!(series.selection.locations, LocationFilter::Side(_)) => None,
         _ => Some(bars(source, name, series, |case| mechanism(source, case))),
     };
     NAMES.into_iter().zip(metrics).filter_map(chart).collect()
@@ -71,7 +71,7 @@ pub(super) fn telling_metrics<'s>(source: &'s Source, cases: &[usize]) -> Vec<&'
     // Unless the scenario asks for it, another percentile of the same times would add little.
     let subject = |it: &Series| match it.role {
         Role::Default => Selection {
-            figure: it.figure().with_stat(Stat::P50),
+            metric: it.metric().with_stat(Stat::P50),
             ..it.selection.clone()
         },
         _ => it.selection.clone(),
@@ -210,8 +210,8 @@ fn curve(source: &Source, name: &str, series: &Series, sweep: &Sweep) -> Chart {
         subtitle: source.subtitle(hint.as_slice(), points.len()),
         plot: Plot::Setting(Setting {
             name: capitalized(&sweep.setting),
-            quantity: Quantity::new(series.figure().unit()),
-            tone: Tone::new(series.figure()),
+            quantity: Quantity::new(series.metric().unit()),
+            tone: Tone::new(series.metric()),
             limit: source.limit(&series.selection),
             points,
         }),
@@ -261,7 +261,7 @@ fn heatmap(source: &Source, name: &str, series: &Series, grid: &CaseGrid) -> Cha
             rows.len() * columns.len(),
         ),
         plot: Plot::Heatmap(Heatmap {
-            tone: Tone::new(series.figure()),
+            tone: Tone::new(series.metric()),
             rows: rows.iter().map(|&it| unbroken(&grid.rows[it])).collect(),
             columns: columns
                 .iter()
@@ -297,7 +297,7 @@ pub(super) fn bars<'g>(
         title: source.title(&series.selection),
         subtitle: subtitle(source, series, None, bars.len()),
         plot: Plot::Bars(Bars {
-            tone: Tone::new(series.figure()),
+            tone: Tone::new(series.metric()),
             bars: bars.collect(),
         }),
     }

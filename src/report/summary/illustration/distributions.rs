@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use itertools::Itertools;
 
 use edgelag_experiment::{CurvePoint, Curves};
-use edgelag_model::case::{Figure, Period, Selection, Stat};
+use edgelag_model::case::{Metric, Period, Selection, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::text::escape;
 use edgelag_stats::Estimate;
@@ -36,12 +36,12 @@ struct Overlaid<'a> {
 
 /// The share of the locations that can still return the old value; `None` if none ever does.
 pub(super) fn staleness(source: &Source) -> Option<Chart> {
-    let all = overlaid(source, Figure::MAX_STALENESS);
+    let all = overlaid(source, Metric::MAX_STALENESS);
 
     let mut lines = Vec::new();
     for subject in &all {
         let longest = subject
-            .text(source, Figure::MAX_STALENESS)
+            .text(source, Metric::MAX_STALENESS)
             .unwrap_or_default();
         let samples = still_stale(&subject.curves.propagation);
         let entry = LegendEntry {
@@ -100,10 +100,10 @@ fn still_stale(propagation: &[CurvePoint]) -> Vec<Sample> {
 /// Each kind of operation of the only namespace, or else the reads of each case or namespace.
 /// `None` if no request succeeded.
 pub(super) fn latency(source: &Source) -> Option<Chart> {
-    let mut all = overlaid(source, Figure::READ_P50);
+    let mut all = overlaid(source, Metric::READ_P50);
     let mut title = "Read latency distribution";
     if all.is_empty() {
-        all = overlaid(source, Figure::WRITE_P50);
+        all = overlaid(source, Metric::WRITE_P50);
         title = "Write latency distribution";
     }
 
@@ -135,11 +135,11 @@ pub(super) fn latency(source: &Source) -> Option<Chart> {
 }
 
 /// The namespaces of the only case, or else the worst namespace of a few cases. All of them have a
-/// value of `figure`.
-fn overlaid<'a>(source: &Source<'a>, figure: Figure) -> Vec<Overlaid<'a>> {
+/// value of `metric`.
+fn overlaid<'a>(source: &Source<'a>, metric: Metric) -> Vec<Overlaid<'a>> {
     let mut all = Vec::new();
     for case in source.few_cases(MAX_SERIES) {
-        let worst = source.curves_behind(case, whole_run(figure));
+        let worst = source.curves_behind(case, whole_run(metric));
         let mut namespaces = Vec::from_iter(worst);
         if source.run.is_single() {
             let all = source.results(case).curves;
@@ -147,7 +147,7 @@ fn overlaid<'a>(source: &Source<'a>, figure: Figure) -> Vec<Overlaid<'a>> {
                 .iter()
                 .position(|it| worst.is_some_and(|worst| worst.namespace == it.namespace));
             let shown = spread(all.len(), MAX_SERIES, worst).into_iter();
-            let selections = shown.map(|it| whole_run(figure).in_namespace(&all[it].namespace));
+            let selections = shown.map(|it| whole_run(metric).in_namespace(&all[it].namespace));
             namespaces = selections
                 .filter_map(|it| source.curves_behind(case, it))
                 .collect();
@@ -159,15 +159,15 @@ fn overlaid<'a>(source: &Source<'a>, figure: Figure) -> Vec<Overlaid<'a>> {
         }
     }
 
-    all.retain(|it| it.text(source, figure).is_some());
+    all.retain(|it| it.text(source, metric).is_some());
     all
 }
 
 impl Overlaid<'_> {
-    fn text(&self, source: &Source, figure: Figure) -> Option<String> {
-        let selection = whole_run(figure).in_namespace(&self.curves.namespace);
+    fn text(&self, source: &Source, metric: Metric) -> Option<String> {
+        let selection = whole_run(metric).in_namespace(&self.curves.namespace);
         let value = source.get(self.case, selection)?;
-        Some(source.run.text_without_interval(figure, &value))
+        Some(source.run.text_without_interval(metric, &value))
     }
 
     fn latency(
@@ -184,8 +184,8 @@ impl Overlaid<'_> {
             .filter(|(it, _)| *it != OpKind::Read)
             .count();
         let percentile = |stat: Stat| match kind {
-            OpKind::Read => self.text(source, Figure::Read(stat)),
-            _ if kinds_of_writes == 1 => self.text(source, Figure::Write(stat)),
+            OpKind::Read => self.text(source, Metric::Read(stat)),
+            _ if kinds_of_writes == 1 => self.text(source, Metric::Write(stat)),
             _ => None,
         };
         let text = match [Stat::P50, Stat::P99].map(percentile) {
@@ -203,8 +203,8 @@ impl Overlaid<'_> {
 }
 
 /// Distributions cover all times, even if the table has those of a fault.
-fn whole_run(figure: Figure) -> Selection {
-    Selection::new(figure).in_period(Period::WholeRun)
+fn whole_run(metric: Metric) -> Selection {
+    Selection::new(metric).in_period(Period::WholeRun)
 }
 
 fn subtitle(source: &Source, what: &str, all: &[Overlaid]) -> String {
@@ -242,7 +242,7 @@ fn plot(x: Domain, y: Quantity, all: Vec<(LegendEntry, Vec<Sample>)>) -> Option<
 
 /// For a single case; `None` if one cause explains nearly all stale reads.
 pub(super) fn causes(source: &Source) -> Option<Chart> {
-    let curves = source.curves_behind(0, Figure::StaleRate)?;
+    let curves = source.curves_behind(0, Metric::StaleRate)?;
     let causes = curves.causes.iter().filter(|point| point.count > 0);
     let causes = causes
         .sorted_by_key(|point| Reverse(point.count))

@@ -7,9 +7,9 @@ use indexmap::{IndexMap, IndexSet};
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use edgelag_experiment::{CaseResults, FigureValue, are_different};
+use edgelag_experiment::{CaseResults, MetricValue, are_different};
 use edgelag_model::case::{
-    Cities, Figure, Incident, IncidentKind, Namespace, Period, Selection, Timing,
+    Incident, IncidentKind, LocationFilter, Metric, Namespace, Period, Selection, Timing,
 };
 use edgelag_model::faults::FaultKind;
 use edgelag_scenario::text::escape;
@@ -27,10 +27,10 @@ const MAX_NAMESPACES: usize = 4;
 /// A group names up to this many locations, and counts the others.
 const MAX_NAMED: usize = 6;
 
-const HARMS: [Figure; 3] = [
-    Figure::ReadErrorRate,
-    Figure::WriteErrorRate,
-    Figure::StaleRate,
+const HARMS: [Metric; 3] = [
+    Metric::ReadErrorRate,
+    Metric::WriteErrorRate,
+    Metric::StaleRate,
 ];
 
 /// The time during one fault.
@@ -154,7 +154,7 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
             .iter()
             .map(|(_, locations)| it.outcomes(source, locations))
             .collect(),
-        latencies: [Figure::READ_P99, Figure::WRITE_P99].map(|figure| it.latency(source, figure)),
+        latencies: [Metric::READ_P99, Metric::WRITE_P99].map(|metric| it.latency(source, metric)),
     });
 
     let described = groups.iter().map(|(name, locations)| {
@@ -226,7 +226,7 @@ fn most_affected<'a>(
 
     let rises = |location: &'a str| {
         let all = exposures.iter().cartesian_product(HARMS);
-        all.filter_map(move |(exposure, figure)| exposure.rise(figure, location))
+        all.filter_map(move |(exposure, metric)| exposure.rise(metric, location))
     };
     let harms = locations
         .iter()
@@ -250,22 +250,27 @@ impl Exposure<'_> {
             .map(|&at| case.locations[at].name.as_str())
     }
 
-    fn value(&self, figure: Figure, cities: Cities, period: Period) -> Option<FigureValue> {
-        let selection = Selection::new(figure).in_namespace(&self.namespace.name);
+    fn value(
+        &self,
+        metric: Metric,
+        locations: LocationFilter,
+        period: Period,
+    ) -> Option<MetricValue> {
+        let selection = Selection::new(metric).in_namespace(&self.namespace.name);
         self.results
-            .figures()
-            .get(selection.in_cities(cities).in_period(period))
+            .metrics()
+            .get(selection.at_locations(locations).in_period(period))
             .ok()
     }
 
-    fn during(&self, figure: Figure, cities: Cities) -> Option<FigureValue> {
-        self.value(figure, cities, Period::Incident(self.fault.name.clone()))
+    fn during(&self, metric: Metric, locations: LocationFilter) -> Option<MetricValue> {
+        self.value(metric, locations, Period::Incident(self.fault.name.clone()))
     }
 
     /// That of reads or of writes, whichever is higher; `None` if neither was measured.
     fn error_rate(&self) -> Option<f64> {
-        let both = [Figure::ReadErrorRate, Figure::WriteErrorRate].into_iter();
-        both.filter_map(|it| Some(self.during(it, Cities::Together)?.value()))
+        let both = [Metric::ReadErrorRate, Metric::WriteErrorRate].into_iter();
+        both.filter_map(|it| Some(self.during(it, LocationFilter::Together)?.value()))
             .reduce(f64::max)
     }
 
@@ -288,35 +293,35 @@ impl Exposure<'_> {
         if self.fault.kind != IncidentKind::Fault(FaultKind::Partition) {
             return Vec::new();
         }
-        let places = self.fault.places.iter();
-        places
+        let locations = self.fault.locations.iter();
+        locations
             .map(|&at| self.results.case.locations[at].name.as_str())
             .collect()
     }
 
     /// `None` unless the share is higher during the fault than before it.
-    fn rise(&self, figure: Figure, location: &str) -> Option<Rise> {
-        let here = || Cities::One(location.to_owned());
-        let during = self.during(figure, here())?;
-        let rise = match self.value(figure, here(), Period::Before) {
+    fn rise(&self, metric: Metric, location: &str) -> Option<Rise> {
+        let here = || LocationFilter::One(location.to_owned());
+        let during = self.during(metric, here())?;
+        let rise = match self.value(metric, here(), Period::Before) {
             Some(before) => Rise {
                 amount: during.value() - before.value(),
-                is_clear: are_different(figure, &before, &during),
+                is_clear: are_different(metric, &before, &during),
             },
             // Without a time before the fault, only errors can be blamed on it.
-            None if figure == Figure::StaleRate => return None,
+            None if metric == Metric::StaleRate => return None,
             None => Rise {
                 amount: during.value(),
-                is_clear: during.value() >= figure.floor(),
+                is_clear: during.value() >= metric.floor(),
             },
         };
         (rise.amount > 0.0).then_some(rise)
     }
 
     fn outcomes(&self, source: &Source, locations: &[String]) -> Outcomes {
-        let [read_errors, write_errors, stale_reads] = HARMS.map(|figure| {
-            let pooled = self.during(figure, Cities::Side(locations.to_vec()))?;
-            Some(source.value(figure, &pooled))
+        let [read_errors, write_errors, stale_reads] = HARMS.map(|metric| {
+            let pooled = self.during(metric, LocationFilter::Side(locations.to_vec()))?;
+            Some(source.value(metric, &pooled))
         });
         Outcomes {
             read_errors,
@@ -325,12 +330,12 @@ impl Exposure<'_> {
         }
     }
 
-    fn latency(&self, source: &Source, figure: Figure) -> Option<String> {
-        let before = self.value(figure, Cities::Together, Period::Before);
-        let during = self.during(figure, Cities::Together)?;
+    fn latency(&self, source: &Source, metric: Metric) -> Option<String> {
+        let before = self.value(metric, LocationFilter::Together, Period::Before);
+        let during = self.during(metric, LocationFilter::Together)?;
         let both = before.iter().chain([&during]);
         Some(
-            both.map(|it| source.run.text_without_interval(figure, it))
+            both.map(|it| source.run.text_without_interval(metric, it))
                 .join(" → "),
         )
     }

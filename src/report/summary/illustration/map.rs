@@ -5,7 +5,7 @@ use itertools::Itertools;
 
 use edgelag_base::geography::great_circle_km;
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx};
-use edgelag_model::case::{Case, Cities, Figure, Namespace, Selection};
+use edgelag_model::case::{Case, LocationFilter, Metric, Namespace, Selection};
 use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology::{enclosing_location, without_covered_nodes};
@@ -113,17 +113,18 @@ pub(super) fn with_results(source: &Source) -> Chart {
 /// A threshold on locations or a harm, or else read latency, which depends the most on geography.
 fn mapped_metric(source: &Source, case: usize) -> Option<Selection> {
     let notable = source.sheet.series.iter().filter(|it| {
-        let is_by_location = it.selection.cities == Cities::Each || it.figure().is_of_sites();
-        let is_error_rate = matches!(it.figure(), Figure::ReadErrorRate | Figure::WriteErrorRate);
+        let is_by_location =
+            it.selection.locations == LocationFilter::Each || it.metric().is_of_sites();
+        let is_error_rate = matches!(it.metric(), Metric::ReadErrorRate | Metric::WriteErrorRate);
         (is_by_location && it.role != Role::Default)
             || (is_error_rate && it.cells[case].harm().is_some())
     });
 
-    let figures = source.results(case).figures();
+    let metrics = source.results(case).metrics();
     notable
         .map(|it| it.selection.clone())
-        .chain([Figure::READ_P99, Figure::WRITE_P99].map(Selection::new))
-        .find(|it| !figures.by_city(it.clone()).is_empty())
+        .chain([Metric::READ_P99, Metric::WRITE_P99].map(Selection::new))
+        .find(|it| !metrics.by_location(it.clone()).is_empty())
 }
 
 impl MapBuilder {
@@ -327,11 +328,11 @@ impl MapBuilder {
             return;
         };
         let markers = |is_included: &[bool]| {
-            let places = is_included
+            let locations = is_included
                 .iter()
                 .positions(|&it| it)
                 .map(LocationIx::from_position);
-            let endpoints = places.cartesian_product([Component::Clients, Component::Replica]);
+            let endpoints = locations.cartesian_product([Component::Clients, Component::Replica]);
             let found =
                 endpoints.filter_map(|it| self.locations.get_index_of(&self.key(case, it).1));
             found.unique().collect_vec()
@@ -363,12 +364,12 @@ impl MapBuilder {
                 Component::Replica,
             ],
         };
-        let mut places = case.fault_places(fault);
+        let mut locations = case.fault_locations(fault);
         if !self.is_diagram {
-            places = without_covered_nodes(&case.locations, &places);
+            locations = without_covered_nodes(&case.locations, &locations);
         }
 
-        for (at, &component) in places.into_iter().cartesian_product(components) {
+        for (at, &component) in locations.into_iter().cartesian_product(components) {
             let (shown, key) = self.key(case, (at, component));
             let Some(marker) = self.locations.get_mut(&key) else {
                 continue;
@@ -389,10 +390,10 @@ impl MapBuilder {
     }
 
     fn add_values(&mut self, source: &Source, case: usize, selection: &Selection) {
-        let figure = selection.figure;
+        let metric = selection.metric;
         let values = source.by_location(case, selection);
         let case = source.case(case);
-        let component = if figure.is_of_sites() {
+        let component = if metric.is_of_sites() {
             Component::Replica
         } else {
             Component::Clients
@@ -406,7 +407,7 @@ impl MapBuilder {
                 .position(|it| value.location.as_ref() == Some(&it.name));
             let key = found.map(|it| self.key(case, (LocationIx::from_position(it), component)).1);
             if let Some(marker) = key.and_then(|it| self.locations.get_mut(&it)) {
-                marker.value = Some(source.value(figure, value));
+                marker.value = Some(source.value(metric, value));
             }
         }
     }
@@ -457,7 +458,7 @@ impl MapBuilder {
 
 /// The canonical names of the locations of a fault, which are comparable across cases.
 fn struck<'a>(case: &'a Case, fault: &Fault) -> Vec<&'a str> {
-    case.fault_places(fault)
+    case.fault_locations(fault)
         .into_iter()
         .map(|at| case.locations[at].name.as_str())
         .collect()

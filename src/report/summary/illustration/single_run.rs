@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_experiment::Scope;
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Figure, Measure, MetricName};
+use edgelag_model::case::{Measure, Metric, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::source::Source;
@@ -23,13 +23,13 @@ use crate::text::numbers::{limit, percent};
 const MAX_TILES: usize = 6;
 const MAX_REQUEST_PATHS: usize = 4;
 
-const BY_LOCATION: [Figure; 6] = [
-    Figure::StaleRate,
-    Figure::READ_P50,
-    Figure::READ_P99,
-    Figure::WRITE_P99,
-    Figure::ReadErrorRate,
-    Figure::WriteErrorRate,
+const BY_LOCATION: [Metric; 6] = [
+    Metric::StaleRate,
+    Metric::READ_P50,
+    Metric::READ_P99,
+    Metric::WRITE_P99,
+    Metric::ReadErrorRate,
+    Metric::WriteErrorRate,
 ];
 
 /// One of the main metrics.
@@ -123,7 +123,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
 
     // Caches count only the reads that succeed, while the origin counts all requests.
     let has_errors =
-        estimate(MetricName::ErrorRate).is_some_and(|it| it.value >= Figure::ReadErrorRate.floor());
+        estimate(MetricName::ErrorRate).is_some_and(|it| it.value >= Metric::ReadErrorRate.floor());
     let read = if has_errors {
         "successful read"
     } else {
@@ -190,7 +190,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
 pub(super) fn by_location(source: &Source) -> Option<Table> {
     let metrics = BY_LOCATION
         .into_iter()
-        .map(|figure| (figure, source.by_location(0, &figure.into())));
+        .map(|metric| (metric, source.by_location(0, &metric.into())));
     let metrics = metrics
         .filter(|(_, values)| values.iter().any(|it| it.value() > 0.0))
         .collect_vec();
@@ -198,14 +198,14 @@ pub(super) fn by_location(source: &Source) -> Option<Table> {
     let mut rows = Vec::new();
     let all = metrics.iter().flat_map(|(_, values)| values);
     for location in all.filter_map(|it| it.location.as_ref()).unique() {
-        let cells = metrics.iter().map(|(figure, values)| {
+        let cells = metrics.iter().map(|(metric, values)| {
             let value = values
                 .iter()
                 .find(|it| it.location.as_ref() == Some(location))?;
             Some(TableCell {
-                text: source.run.value_text(*figure, value),
+                text: source.run.value_text(*metric, value),
                 mark: None,
-                interval: source.run.interval_text(*figure, value),
+                interval: source.run.interval_text(*metric, value),
             })
         });
         rows.push(TableRow {
@@ -218,7 +218,7 @@ pub(super) fn by_location(source: &Source) -> Option<Table> {
 
     let titles = metrics
         .iter()
-        .map(|&(figure, _)| source.title_by_location(&figure.into()));
+        .map(|&(metric, _)| source.title_by_location(&metric.into()));
     let columns = titles.map(|it| TableColumn::titled(capitalized(&it)));
     (rows.len() > 1).then(|| Table::new(columns.collect(), rows))
 }

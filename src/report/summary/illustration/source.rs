@@ -2,8 +2,8 @@
 
 use itertools::Itertools;
 
-use edgelag_experiment::{CaseResults, Curves, FigureValue};
-use edgelag_model::case::{Better, Case, Cities, Figure, Selection, Threshold, Unit};
+use edgelag_experiment::{CaseResults, Curves, MetricValue};
+use edgelag_model::case::{Better, Case, LocationFilter, Metric, Selection, Threshold, Unit};
 use edgelag_scenario::text::escape;
 
 use crate::charts::values::{Limit, Value, bounds, for_drawing};
@@ -85,7 +85,7 @@ impl<'a> Source<'a> {
     }
 
     /// The value of a case, as the table has it if it has the metric.
-    pub(super) fn get(&self, case: usize, selection: impl Into<Selection>) -> Option<FigureValue> {
+    pub(super) fn get(&self, case: usize, selection: impl Into<Selection>) -> Option<MetricValue> {
         let selection = selection.into();
         match self.sheet.find(&selection) {
             Some(series) => series.cells[case].value.clone().ok(),
@@ -110,7 +110,7 @@ impl<'a> Source<'a> {
     ) -> Option<&'a Curves> {
         let selection = selection.into();
         let alternatives = self.run.candidate(case).cases.iter();
-        let values = alternatives.filter_map(|it| Some((it, it.figures().get(&selection).ok()?)));
+        let values = alternatives.filter_map(|it| Some((it, it.metrics().get(&selection).ok()?)));
         let (results, worst) = values.max_by(|(_, a), (_, b)| a.value().total_cmp(&b.value()))?;
         results
             .curves
@@ -120,13 +120,13 @@ impl<'a> Source<'a> {
 
     /// The value at each location, the worst first. Of the alternatives of an `any_of`, the worst
     /// one counts.
-    pub(super) fn by_location(&self, case: usize, selection: &Selection) -> Vec<FigureValue> {
+    pub(super) fn by_location(&self, case: usize, selection: &Selection) -> Vec<MetricValue> {
         let alternatives = self.run.candidate(case).cases.iter();
         let mut values = alternatives
-            .flat_map(|it| it.figures().by_city(selection))
+            .flat_map(|it| it.metrics().by_location(selection))
             .collect_vec();
         values.sort_by(|a, b| b.value().total_cmp(&a.value()));
-        if selection.figure.better() == Better::Higher {
+        if selection.metric.better() == Better::Higher {
             values.reverse();
         }
         values
@@ -136,13 +136,13 @@ impl<'a> Source<'a> {
     }
 
     /// A value as the table has it.
-    pub(super) fn value(&self, figure: Figure, value: &FigureValue) -> Value {
+    pub(super) fn value(&self, metric: Metric, value: &MetricValue) -> Value {
         let number = value.value();
-        let interval = self.run.interval_text(figure, value);
+        let interval = self.run.interval_text(metric, value);
         Value {
             number: number.is_finite().then(|| for_drawing(number)),
             is_at_least: value.is_at_least,
-            text: self.run.text_without_interval(figure, value),
+            text: self.run.text_without_interval(metric, value),
             bounds: if interval.is_empty() && !value.is_at_least {
                 None
             } else {
@@ -154,7 +154,7 @@ impl<'a> Source<'a> {
 
     /// The value of a case in a series.
     pub(super) fn cell(&self, series: &Series, case: usize) -> Option<Value> {
-        Some(self.value(series.figure(), series.cells[case].value.as_ref().ok()?))
+        Some(self.value(series.metric(), series.cells[case].value.as_ref().ok()?))
     }
 
     pub(super) fn title(&self, selection: &Selection) -> String {
@@ -165,8 +165,9 @@ impl<'a> Source<'a> {
     /// whole run even if the table has the values during a fault.
     pub(super) fn title_by_location(&self, selection: &Selection) -> String {
         let run = self.run;
-        let title = self.label_across_namespaces(&selection.clone().in_cities(Cities::Together));
-        match run.when(&selection.clone().in_cities(Cities::Each), None) {
+        let title =
+            self.label_across_namespaces(&selection.clone().at_locations(LocationFilter::Together));
+        match run.when(&selection.clone().at_locations(LocationFilter::Each), None) {
             Some(when) => format!("{title} {when}"),
             None if run.incidents.are_timed() => format!("{title} over the whole run"),
             None => title,
@@ -175,9 +176,9 @@ impl<'a> Source<'a> {
 
     /// The name of a metric, which says so if its values are those of the worst namespace.
     pub(super) fn label_across_namespaces(&self, selection: &Selection) -> String {
-        let figure = selection.figure;
+        let metric = selection.metric;
         let is_of_worst = selection.namespace.is_none()
-            && !(figure.is_of_sites() || figure.is_additive())
+            && !(metric.is_of_sites() || metric.is_additive())
             && self.case(0).namespaces.len() > 1;
         self.run.label(selection, None)
             + if is_of_worst {
@@ -196,7 +197,7 @@ impl<'a> Source<'a> {
 
     /// The title with the unit that the ticks of an axis lack.
     pub(super) fn axis_title(&self, selection: &Selection) -> String {
-        let unit = match selection.figure.unit() {
+        let unit = match selection.metric.unit() {
             Unit::Dollars => " (USD)",
             Unit::PerSecond => " (per second)",
             Unit::Bytes => " (bytes)",
@@ -216,9 +217,9 @@ impl<'a> Source<'a> {
         };
 
         let thresholds = self.run.thresholds.iter().copied().rev();
-        let of_figure = thresholds
+        let of_metric = thresholds
             .filter(|threshold| threshold.selection == *selection && threshold.limit.is_finite());
-        let threshold = of_figure.max_by_key(failures)?;
+        let threshold = of_metric.max_by_key(failures)?;
 
         Some(Limit {
             at: threshold.limit,
@@ -227,7 +228,7 @@ impl<'a> Source<'a> {
         })
     }
 
-    pub(super) fn values(&self, selection: &Selection) -> impl Iterator<Item = FigureValue> {
+    pub(super) fn values(&self, selection: &Selection) -> impl Iterator<Item = MetricValue> {
         let cases = 0..self.run.decision.candidates.len();
         cases.filter_map(move |case| self.get(case, selection))
     }

@@ -5,7 +5,7 @@ use std::ops::Add;
 use itertools::Itertools;
 
 use edgelag_experiment::{TimelineMetric, TimelinePoint};
-use edgelag_model::case::{Case, Figure, Period, Timing};
+use edgelag_model::case::{Case, Metric, Period, Timing};
 
 use super::source::Source;
 use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
@@ -22,20 +22,20 @@ pub(super) const LOAD: &str = "load";
 const NOTABLE_CHANGE: f64 = 1.5;
 
 /// A metric, and its name in timelines.
-type Tracked = (Figure, TimelineMetric);
+type Tracked = (Metric, TimelineMetric);
 
 /// The lines of the first timeline; later ones are drawn on top.
 const SHARES: [Tracked; 3] = [
-    (Figure::StaleRate, TimelineMetric::StaleRate),
-    (Figure::WriteErrorRate, TimelineMetric::WriteErrorRate),
-    (Figure::ReadErrorRate, TimelineMetric::ReadErrorRate),
+    (Metric::StaleRate, TimelineMetric::StaleRate),
+    (Metric::WriteErrorRate, TimelineMetric::WriteErrorRate),
+    (Metric::ReadErrorRate, TimelineMetric::ReadErrorRate),
 ];
 
 /// What the second timeline may show, the most telling first.
 const LOADS: [Tracked; 3] = [
-    (Figure::Utilization, TimelineMetric::Utilization),
-    (Figure::OriginRequests, TimelineMetric::OriginRequests),
-    (Figure::READ_P99, TimelineMetric::ReadLatencyP99),
+    (Metric::Utilization, TimelineMetric::Utilization),
+    (Metric::OriginRequests, TimelineMetric::OriginRequests),
+    (Metric::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
 
 /// Errors and stale reads if there are any, and the load if it changes. For a peak, the load comes
@@ -60,7 +60,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         .filter(|&it| in_any_case(it, |_, highest| highest > 0.0))
         .collect_vec();
     if source.run.incidents.have_peaks()
-        || shares.iter().all(|&(it, _)| it == Figure::StaleRate)
+        || shares.iter().all(|&(it, _)| it == Metric::StaleRate)
         || source.run.is_single()
     {
         let changes = |lowest, highest| highest > NOTABLE_CHANGE * lowest;
@@ -80,19 +80,19 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
 
 /// `metrics` must not be empty, and must have one unit.
 fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> Chart {
-    let subjects = metrics.iter().rev().map(|&(figure, _)| match figure {
-        Figure::ReadErrorRate | Figure::WriteErrorRate => "errors".to_owned(),
-        Figure::Utilization => "utilization of the busiest servers".to_owned(),
-        Figure::OriginRequests => "origin requests per second".to_owned(),
-        _ => figure.label(),
+    let subjects = metrics.iter().rev().map(|&(metric, _)| match metric {
+        Metric::ReadErrorRate | Metric::WriteErrorRate => "errors".to_owned(),
+        Metric::Utilization => "utilization of the busiest servers".to_owned(),
+        Metric::OriginRequests => "origin requests per second".to_owned(),
+        _ => metric.label(),
     });
-    let series = metrics.iter().map(|&(figure, _)| LegendEntry {
-        text: source.label_across_namespaces(&figure.into()),
+    let series = metrics.iter().map(|&(metric, _)| LegendEntry {
+        text: source.label_across_namespaces(&metric.into()),
         // The two error rates would have the same color.
-        tone: Some(if figure == Figure::WriteErrorRate {
+        tone: Some(if metric == Metric::WriteErrorRate {
             Tone::Neutral
         } else {
-            Tone::new(figure)
+            Tone::new(metric)
         }),
     });
 
@@ -178,7 +178,7 @@ fn incident_times(case: &Case) -> Vec<(f64, f64)> {
 
 /// At each time, the highest value of any namespace, pool of servers, or alternative of an
 /// `any_of`. The rates of namespaces are added instead.
-fn points(source: &Source, case: usize, (figure, metric): Tracked) -> Vec<TimelinePoint> {
+fn points(source: &Source, case: usize, (metric, tracked): Tracked) -> Vec<TimelinePoint> {
     let of_alternatives = source.run.candidate(case).cases.iter().flat_map(|results| {
         let of_servers = results
             .summary
@@ -190,10 +190,10 @@ fn points(source: &Source, case: usize, (figure, metric): Tracked) -> Vec<Timeli
             .iter()
             .flat_map(|it| &it.timeline)
             .chain(of_servers);
-        let points = all.filter(|it| it.metric == metric).copied();
+        let points = all.filter(|it| it.metric == tracked).copied();
         combined(
             points,
-            if figure.is_additive() {
+            if metric.is_additive() {
                 f64::add
             } else {
                 f64::max

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{Status, has_gap};
-use edgelag_model::case::{Figure, Selection};
+use edgelag_model::case::{Metric, Selection};
 
 use super::comparison::telling_metrics;
 use super::source::Source;
@@ -20,12 +20,12 @@ const MIN_CASES: usize = 3;
 
 /// The median comes before p99, which is the latency of a miss and would make every cache look
 /// slow.
-const USUAL_METRICS: [Figure; 5] = [
-    Figure::StaleRate,
-    Figure::READ_P50,
-    Figure::READ_P99,
-    Figure::WRITE_P99,
-    Figure::Cost,
+const USUAL_METRICS: [Metric; 5] = [
+    Metric::StaleRate,
+    Metric::READ_P50,
+    Metric::READ_P99,
+    Metric::WRITE_P99,
+    Metric::Cost,
 ];
 
 /// `None` for settings and placements, and unless two metrics differ.
@@ -70,7 +70,7 @@ fn metrics(source: &Source) -> Option<(Selection, Selection)> {
             .minmax()
             .into_option()
             .unwrap_or_default();
-        numbers.len() >= MIN_CASES && has_gap(selection.figure, lowest, highest)
+        numbers.len() >= MIN_CASES && has_gap(selection.metric, lowest, highest)
     };
 
     let telling = telling_metrics(source, &source.rows).into_iter();
@@ -80,14 +80,14 @@ fn metrics(source: &Source) -> Option<(Selection, Selection)> {
         .chain(USUAL_METRICS.map(Selection::new));
 
     all.filter(differs)
-        .unique_by(|it| it.figure.label_without_stat())
+        .unique_by(|it| it.metric.label_without_stat())
         .next_tuple()
 }
 
 fn dimension(source: &Source, selection: &Selection) -> Dimension {
     Dimension {
         name: source.axis_title(selection),
-        quantity: Quantity::new(selection.figure.unit()),
+        quantity: Quantity::new(selection.metric.unit()),
         limit: source.limit(selection),
     }
 }
@@ -101,8 +101,8 @@ fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2]) -> Option<NamedDot
 
     Some(NamedDot {
         name,
-        x: source.value(x.figure, &source.get(case, x)?),
-        y: source.value(y.figure, &source.get(case, y)?),
+        x: source.value(x.metric, &source.get(case, x)?),
+        y: source.value(y.metric, &source.get(case, y)?),
         is_chosen: source.is_chosen(case),
     })
 }

@@ -368,7 +368,7 @@ fn line_charts() {
 
 #[test]
 #[ignore = "slow"]
-fn a_figure_over_a_setting() {
+fn a_metric_over_a_setting() {
     assert_holds_for_any_data("setting", setting);
 }
 

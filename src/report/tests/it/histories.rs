@@ -15,7 +15,7 @@ use edgelag_test_support::generator::policy::Reads;
 use edgelag_test_support::generator::{
     ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy,
 };
-use edgelag_test_support::history_checker::{Op, broken, is_linearizable, missed, parse};
+use edgelag_test_support::history_checker::{Op, is_linearizable, missed, parse, violated};
 use edgelag_test_support::lab::{first_history, load};
 
 const NO_DELETES: &[&str] = &[
@@ -41,7 +41,7 @@ fn histories(case: &Case) -> [Vec<Op>; 2] {
     let history = first_history(case);
     [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
         let mut csv = Vec::new();
-        write_history(&mut csv, case, &history, write_end, HistoryColumns::Judged)
+        write_history(&mut csv, case, &history, write_end, HistoryColumns::Checked)
             .expect("memory can be written");
         parse(&csv)
     })
@@ -92,10 +92,10 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
         let [returns, commits] = histories(sample.case());
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
 
-        for (op, broken) in returns.iter().zip(broken(&returns)) {
-            assert_eq!(op.reported.broken, broken, "{op:?}");
+        for (op, violated) in returns.iter().zip(violated(&returns)) {
+            assert_eq!(op.reported.violated, violated, "{op:?}");
             for (count, guarantee) in violations.iter_mut().zip(GUARANTEES) {
-                *count += usize::from(broken.contains(guarantee));
+                *count += usize::from(violated.contains(guarantee));
             }
         }
 
@@ -149,17 +149,17 @@ fn assert_naive_verdicts(cases: usize) {
         });
 
     let mut not_linearizable = 0;
-    let mut violated = [0; GUARANTEES.len()];
+    let mut counts = [0; GUARANTEES.len()];
     let cases = scenarios.check(cases, |sample| {
         let [returns, _] = histories(sample.case());
         not_linearizable += usize::from(!is_linearizable(&returns));
 
-        let broken = broken(&returns);
-        for (op, broken) in returns.iter().zip(&broken) {
-            assert_eq!(&op.reported.broken, broken, "{op:?}");
+        let violated = violated(&returns);
+        for (op, violated) in returns.iter().zip(&violated) {
+            assert_eq!(&op.reported.violated, violated, "{op:?}");
         }
-        for (count, guarantee) in violated.iter_mut().zip(GUARANTEES) {
-            *count += usize::from(broken.iter().any(|broken| broken.contains(guarantee)));
+        for (count, guarantee) in counts.iter_mut().zip(GUARANTEES) {
+            *count += usize::from(violated.iter().any(|violated| violated.contains(guarantee)));
         }
     });
 
@@ -170,8 +170,8 @@ fn assert_naive_verdicts(cases: usize) {
         "{not_linearizable} of {cases}"
     );
     assert!(
-        violated.iter().all(|count| usual.contains(count)),
-        "{violated:?} of {cases}"
+        counts.iter().all(|count| usual.contains(count)),
+        "{counts:?} of {cases}"
     );
 }
 
@@ -231,7 +231,7 @@ fn a_single_replica_is_linearizable() {
     scenarios.check(100, |sample| {
         let [returns, _] = histories(sample.case());
         assert!(is_linearizable(&returns));
-        assert!(returns.iter().all(|op| op.reported.broken.is_empty()));
+        assert!(returns.iter().all(|op| op.reported.violated.is_empty()));
         operations += returns.len();
     });
     assert!(operations > 10_000, "{operations}");
@@ -259,7 +259,7 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
         .with(set("namespace.kv.replication.quorum.reads_to", "random"));
 
     let mut not_linearizable = 0;
-    let mut went_back = 0;
+    let mut regressed = 0;
     for (scenarios, cases) in [(any, 100), (slow_writes, 30)] {
         scenarios.check(cases, |sample| {
             let [returns, commits] = histories(sample.case());
@@ -269,17 +269,17 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
             }
 
             for op in &returns {
-                let broken = &op.reported.broken;
-                assert!(!broken.contains("read_your_writes"), "{op:?}");
-                went_back += usize::from(broken.contains("monotonic_reads"));
+                let violated = &op.reported.violated;
+                assert!(!violated.contains("read_your_writes"), "{op:?}");
+                regressed += usize::from(violated.contains("monotonic_reads"));
             }
             not_linearizable += usize::from(!is_linearizable(&returns));
         });
     }
 
     assert!(
-        not_linearizable > 0 && went_back > 0,
-        "{not_linearizable} are not linearizable, {went_back} reads went back"
+        not_linearizable > 0 && regressed > 0,
+        "{not_linearizable} are not linearizable, {regressed} reads went back"
     );
 }
 

@@ -3,8 +3,8 @@
 use edgelag_test_support::lab::load;
 use edgelag_test_support::scenario_text::{SMALL, scenario};
 
-use crate::places::tables::{Row, Tables};
-use crate::places::{REQUEST, round_trip};
+use crate::locations::tables::{Row, Tables};
+use crate::locations::{REQUEST, round_trip};
 
 const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
 

@@ -11,7 +11,7 @@ use edgelag_test_support::generator::{
 };
 use edgelag_test_support::lab::{FindByName, first_history};
 
-use crate::places::tables::{Row, Tables};
+use crate::locations::tables::{Row, Tables};
 
 /// A table with intervals: the column of the estimate, and a test for rows that are shares.
 type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);

@@ -102,11 +102,11 @@ impl<'c> CachedReads<'c> {
             subject: format!("fetches of {name}"),
             text: format!(
                 "reads of the same key of `{name}` wait for one another in {location}: the \
-                 {tier_name} cache does not store {answer}, so they cannot share a fetch, and \
+                 {tier_name} cache does not store {response}, so they cannot share a fetch, and \
                  {rate:.0} reads a second need {millis:.0} ms each; set \
                  namespace.{table}.cache.{tier_name}.coalesce = false",
                 location = self.case.locations[busiest.at].name,
-                answer = unstored.answer,
+                response = unstored.response,
                 rate = busiest.reads_per_second,
                 millis = busiest.seconds_per_fetch * 1e3,
                 table = quoted(name),
@@ -170,14 +170,14 @@ impl<'c> CachedReads<'c> {
     fn fetch_seconds_on(&self, route: Route, from: LocationIx) -> f64 {
         let coordinator = route.coordinator();
 
-        let first_answer = replicas_on_route(self.namespace, route)
+        let first_response = replicas_on_route(self.namespace, route)
             .iter()
             .map(|replica| {
                 let service = mean_read_seconds(self.case, self.namespace, replica.at);
                 self.round_trip_seconds(coordinator, replica.at) + service.unwrap_or(0.0)
             })
             .reduce(f64::min);
-        self.round_trip_seconds(from, coordinator) + first_answer.unwrap_or(0.0)
+        self.round_trip_seconds(from, coordinator) + first_response.unwrap_or(0.0)
     }
 
     fn round_trip_seconds(&self, from: LocationIx, to: LocationIx) -> f64 {
@@ -194,7 +194,7 @@ impl<'c> CachedReads<'c> {
 struct UnstoredKey {
     key: KeyId,
     /// The answer that the cache cannot store, as the warning names it.
-    answer: &'static str,
+    response: &'static str,
 }
 
 /// The most popular key whose answer a cache cannot store; `None` if it stores all answers.
@@ -207,7 +207,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
     if absent_share < 1.0 && !shares_fetch(rules, value) {
         return Some(UnstoredKey {
             key: KeyId(0),
-            answer: "values",
+            response: "values",
         });
     }
     if absent_share > 0.0 && !shares_fetch(rules, not_found) {
@@ -215,7 +215,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
         let rank = ((1.0 / absent_share) as u32).min(namespace.catalog.count() as u32);
         return Some(UnstoredKey {
             key: KeyId(rank - 1),
-            answer: "\"not found\"",
+            response: "\"not found\"",
         });
     }
     None

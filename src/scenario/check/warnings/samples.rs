@@ -1,7 +1,7 @@
 //! Warnings about what the sample of a case shows only roughly.
 
 use edgelag_base::{NamespaceIx, Time};
-use edgelag_model::case::{Case, Figure, Namespace};
+use edgelag_model::case::{Case, Metric, Namespace};
 
 use super::Warning;
 
@@ -54,9 +54,9 @@ fn asks_for_usual_staleness(case: &Case) -> bool {
     let of_thresholds = case
         .thresholds
         .iter()
-        .map(|threshold| threshold.selection.figure);
-    let of_objective = case.objective.iter().map(|it| it.selection.figure);
+        .map(|threshold| threshold.selection.metric);
+    let of_objective = case.objective.iter().map(|it| it.selection.metric);
     of_thresholds
         .chain(of_objective)
-        .any(|figure| matches!(figure, Figure::Staleness(_)) && !figure.is_maximum())
+        .any(|metric| matches!(metric, Metric::Staleness(_)) && !metric.is_maximum())
 }

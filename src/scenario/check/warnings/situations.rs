@@ -173,7 +173,7 @@ fn during_fault(mut case: Case, fault: &Fault) -> Situation {
 
     Situation {
         when: format!("during `fault.{}`", fault.name),
-        down: case.fault_places(fault),
+        down: case.fault_locations(fault),
         case,
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn expand_combinations(
 ) -> Result<Vec<Node>, Diagnostics> {
     let combinations = Combinations::read(node)?;
     let (available, choose) = (combinations.from.len(), combinations.choose);
-    check_count(available, choose, budget, &node.place)?;
+    check_count(available, choose, budget, &node.span)?;
 
     let all = (0..available).combinations(choose);
     Ok(all.map(|positions| combinations.list(&positions)).collect())
@@ -55,7 +55,7 @@ pub(in crate::load) struct Combinations {
     pub(in crate::load) from: Vec<Spanned<String>>,
     pub(in crate::load) choose: usize,
     plus: Vec<Spanned<String>>,
-    place: SourceRange,
+    span: SourceRange,
 }
 
 impl Combinations {
@@ -69,7 +69,7 @@ impl Combinations {
             from,
             choose: *spec.choose.get_ref(),
             plus: spec.plus,
-            place: node.place.clone(),
+            span: node.span.clone(),
         })
     }
 
@@ -82,7 +82,7 @@ impl Combinations {
     pub(in crate::load) fn list(&self, positions: &[usize]) -> Node {
         let chosen = positions.iter().filter_map(|&it| self.from.get(it));
         Node {
-            place: self.place.clone(),
+            span: self.span.clone(),
             value: Value::Array(self.plus.iter().chain(chosen).map(location_node).collect()),
         }
     }
@@ -90,7 +90,7 @@ impl Combinations {
 
 /// The locations that `from` stands for. A provider or territory leaves out those of `plus`.
 fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnostic> {
-    let place = spec.from.span();
+    let span = spec.from.span();
     let group = match spec.from.get_ref() {
         LocationNames::Several(names) => return Ok(names.clone()),
         LocationNames::One(group) => group,
@@ -103,13 +103,13 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
     if members.is_empty() {
         let message = "`from` must be a list, a cloud provider, a country or a continent";
         let help = "write from = \"aws\", from = \"Europe\" or from = [\"FRA\", \"LHR\"]";
-        return Err(Diagnostic::new_with_help(message, place, help));
+        return Err(Diagnostic::new_with_help(message, span, help));
     }
 
     let fixed: BTreeSet<&str> = spec.plus.iter().map(canonical_name).collect();
     let free = members.iter().filter(|member| !fixed.contains(member.name));
     Ok(free
-        .map(|member| Spanned::new(place.clone(), member.name.to_owned()))
+        .map(|member| Spanned::new(span.clone(), member.name.to_owned()))
         .collect())
 }
 
@@ -123,26 +123,26 @@ fn canonical_name(name: &Spanned<String>) -> &str {
 
 fn location_node(name: &Spanned<String>) -> Node {
     Node {
-        place: name.span(),
+        span: name.span(),
         value: Value::String(name.get_ref().clone()),
     }
 }
 
 fn check_choose(spec: &CombinationsSpec, available: usize) -> Result<(), Diagnostic> {
     let choose = *spec.choose.get_ref();
-    let place = spec.choose.span();
+    let span = spec.choose.span();
 
     if !(1..=available).contains(&choose) {
         let message = format!("cannot choose {choose} of {available} locations");
         let help = "choose at least 1, and at most as many as `from` lists";
-        return Err(Diagnostic::new_with_help(message, place, help));
+        return Err(Diagnostic::new_with_help(message, span, help));
     }
 
     let length = choose + spec.plus.len();
     if length > COMBINED_LOCATIONS {
         let message =
             format!("each combination has {length} locations; the limit is {COMBINED_LOCATIONS}");
-        return Err(Diagnostic::unlabeled(message, place));
+        return Err(Diagnostic::unlabeled(message, span));
     }
     Ok(())
 }
@@ -164,7 +164,7 @@ fn check_count(
     available: usize,
     choose: usize,
     budget: CaseBudget,
-    place: &SourceRange,
+    span: &SourceRange,
 ) -> Result<(), Diagnostic> {
     let cases = binomial(available as u64, choose as u64)
         .and_then(|count| count.checked_mul(budget.cases_so_far));
@@ -180,7 +180,7 @@ fn check_count(
     );
     let help = "use fewer locations, or raise the limit: [limits] cases = …";
     let search = "if only `replicas` varies, an objective such as minimize = \"read.p99\" searches among them";
-    Err(Diagnostic::new_with_help(message, place.clone(), help).with_help(search))
+    Err(Diagnostic::new_with_help(message, span.clone(), help).with_help(search))
 }
 
 /// The number of ways to choose `k` of `n` items, for `k` ≤ `n`; `None` if it is too large.
@@ -201,9 +201,7 @@ pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Docume
         for policy in document.entries(&path) {
             for role in ROLES {
                 if let Some(named) = policy.node.get(role)
-                    && errors
-                        .iter()
-                        .any(|error| error.primary.place == named.place)
+                    && errors.iter().any(|error| error.primary.span == named.span)
                 {
                     let names = match named.as_str() {
                         Some(_) => format!("[{}]", named.to_inline()),

@@ -24,22 +24,22 @@ pub(super) fn is_range(table: &Table) -> bool {
         .any(|key| table.get(key).is_some_and(Node::is_scalar))
 }
 
-/// The values of the range at `place`, in the notation of its ends. Messages call it the range of
+/// The values of the range at `span`, in the notation of its ends. Messages call it the range of
 /// `path`.
 pub(super) fn expand_range(
     path: &str,
     table: &Table,
-    place: &SourceRange,
+    span: &SourceRange,
     max_steps: u64,
 ) -> Result<Vec<Node>, Diagnostics> {
-    let written = RangeTable { path, table, place };
+    let written = RangeTable { path, table, span };
     let range = written.read(max_steps)?;
 
     let Some(numbers) = range.numbers() else {
         let message = format!("the range has fewer than {} whole numbers", range.steps);
         return Err(Diagnostic::new_with_help(
             message,
-            written.place_of("steps"),
+            written.span_of("steps"),
             "use fewer steps",
         )
         .into());
@@ -47,7 +47,7 @@ pub(super) fn expand_range(
     let mut values: Vec<Node> = numbers
         .into_iter()
         .map(|number| Node {
-            place: place.clone(),
+            span: span.clone(),
             value: range.notation.to_value(number),
         })
         .collect();
@@ -67,10 +67,10 @@ pub(super) fn integer_bounds(node: &Node) -> Option<RangeInclusive<i64>> {
     Some(first.trim().parse().ok()?..=last.trim().parse().ok()?)
 }
 
-/// All integers of the range at `place`, including both ends.
+/// All integers of the range at `span`, including both ends.
 pub(super) fn expand_integers(
     range: RangeInclusive<i64>,
-    place: &SourceRange,
+    span: &SourceRange,
     max_steps: u64,
 ) -> Result<Vec<Node>, Diagnostic> {
     let (first, last) = (*range.start(), *range.end());
@@ -78,18 +78,18 @@ pub(super) fn expand_integers(
         let help = format!("put the smaller number first: {last}..{first}");
         return Err(Diagnostic::new_with_help(
             "the range is empty",
-            place.clone(),
+            span.clone(),
             help,
         ));
     }
     if last.abs_diff(first) >= max_steps {
         let message = format!("the range has more than {max_steps} values, which is the limit");
         let help = format!("use fewer: {{ from = {first}, to = {last}, steps = 10 }}");
-        return Err(Diagnostic::new_with_help(message, place.clone(), help));
+        return Err(Diagnostic::new_with_help(message, span.clone(), help));
     }
 
     let values = range.map(|number| Node {
-        place: place.clone(),
+        span: span.clone(),
         value: Value::Integer(number),
     });
     Ok(values.collect())
@@ -100,7 +100,7 @@ struct RangeTable<'a> {
     /// The swept key.
     path: &'a str,
     table: &'a Table,
-    place: &'a SourceRange,
+    span: &'a SourceRange,
 }
 
 impl RangeTable<'_> {
@@ -136,10 +136,10 @@ impl RangeTable<'_> {
     }
 
     /// The place of a key's value, or of the whole range if it has none.
-    fn place_of(&self, key: &str) -> SourceRange {
+    fn span_of(&self, key: &str) -> SourceRange {
         match self.table.get(key) {
-            Some(value) => value.place.clone(),
-            None => self.place.clone(),
+            Some(value) => value.span.clone(),
+            None => self.span.clone(),
         }
     }
 
@@ -154,7 +154,7 @@ impl RangeTable<'_> {
                 let help = "a range has the keys from, to, steps and scale";
                 errors.push(Diagnostic::new_with_help(
                     message,
-                    entry.key_place.clone(),
+                    entry.key_span.clone(),
                     help,
                 ));
             }
@@ -165,7 +165,7 @@ impl RangeTable<'_> {
     fn required_value(&self, key: &str) -> Result<&Node, Diagnostic> {
         self.table.get(key).ok_or_else(|| {
             let message = format!("the range of `{}` has no `{key}`", self.path);
-            Diagnostic::new_with_help(message, self.place.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, self.span.clone(), EXAMPLE)
         })
     }
 
@@ -173,7 +173,7 @@ impl RangeTable<'_> {
         let end = self.required_value(key)?;
         WrittenQuantity::read(end).ok_or_else(|| {
             let message = format!("`{key}` must be a number, or a quoted number with a unit");
-            Diagnostic::new_with_help(message, end.place.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, end.span.clone(), EXAMPLE)
         })
     }
 
@@ -182,22 +182,14 @@ impl RangeTable<'_> {
         let Value::Integer(count @ 2..) = steps.value else {
             let message = "`steps` must be a whole number of 2 or more";
             let help = "both ends count: 3 steps are the ends and one value between them";
-            return Err(Diagnostic::new_with_help(
-                message,
-                steps.place.clone(),
-                help,
-            ));
+            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
         };
 
         if count as u64 > limit {
             let message = format!("the range has {count} steps; the limit is {limit}");
             let help =
                 "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …";
-            return Err(Diagnostic::new_with_help(
-                message,
-                steps.place.clone(),
-                help,
-            ));
+            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
         }
         Ok(count as usize)
     }
@@ -211,7 +203,7 @@ impl RangeTable<'_> {
             Some("log") => Ok(RangeScale::Logarithmic),
             _ => {
                 let message = "`scale` must be \"linear\" or \"log\"";
-                Err(Diagnostic::unlabeled(message, scale.place.clone()))
+                Err(Diagnostic::unlabeled(message, scale.span.clone()))
             }
         }
     }
@@ -227,7 +219,7 @@ impl RangeTable<'_> {
                      represented"
                 );
                 let help = "list the values instead: [1, 2, 3]";
-                return Err(Diagnostic::new_with_help(message, node.place.clone(), help));
+                return Err(Diagnostic::new_with_help(message, node.span.clone(), help));
             }
         }
         Ok(())
@@ -246,24 +238,20 @@ impl RangeTable<'_> {
 
         let message = "`from` and `to` have units of different quantities";
         let help = "use units of one quantity, such as \"1s\" and \"1min\"";
-        Err(Diagnostic::new_with_help(
-            message,
-            self.place_of("to"),
-            help,
-        ))
+        Err(Diagnostic::new_with_help(message, self.span_of("to"), help))
     }
 
     fn check_ends(&self, range: &NumberRange) -> Result<(), Diagnostic> {
         if range.from == range.to {
             let message = "`from` and `to` are equal";
-            return Err(Diagnostic::unlabeled(message, self.place_of("to")));
+            return Err(Diagnostic::unlabeled(message, self.span_of("to")));
         }
         if range.scale == RangeScale::Logarithmic && (range.from <= 0.0 || range.to <= 0.0) {
             let message = "both ends of a logarithmic range must be greater than 0";
             let help = "use scale = \"linear\", or a larger `from`";
             return Err(Diagnostic::new_with_help(
                 message,
-                self.place_of("from"),
+                self.span_of("from"),
                 help,
             ));
         }
@@ -297,7 +285,7 @@ impl RangeTable<'_> {
         );
         Err(Diagnostic::new_with_help(
             message,
-            self.place_of("steps"),
+            self.span_of("steps"),
             help,
         ))
     }
@@ -385,7 +373,7 @@ mod tests {
         let node = document.get("x").unwrap();
         let table = node.as_table().unwrap();
         assert!(is_range(table));
-        expand_range("x", table, &node.place, 100)
+        expand_range("x", table, &node.span, 100)
     }
 
     /// The values as TOML, separated by spaces.

@@ -1,7 +1,7 @@
 //! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
-    Case, Cities, EACH_LOCATION, Figure, MetricName, Period, Selection, Stage, UnknownPhase,
+    Case, EACH_LOCATION, LocationFilter, Metric, MetricName, Period, Selection, Stage, UnknownPhase,
 };
 use edgelag_model::topology::find_location;
 
@@ -86,19 +86,19 @@ impl<'t> ThresholdLabels<'t> {
     /// Narrows a figure to what the labels select. `name` is how the threshold calls the figure.
     pub(super) fn select(
         &self,
-        figure: Figure,
+        metric: Metric,
         name: &str,
         context: &ThresholdContext,
     ) -> Result<Selection, ThresholdError> {
-        let mut selection = Selection::new(figure);
+        let mut selection = Selection::new(metric);
 
         if let Some(label) = &self.namespace
             && label.value != STAR
         {
-            if figure.main_measure().metric == MetricName::Egress {
+            if metric.main_measure().metric == MetricName::Egress {
                 return Err(needless_label_error(label, name, "all namespaces together"));
             }
-            if figure.is_of_flows() {
+            if metric.is_of_flows() {
                 let error = needless_label_error(label, name, "whole flows");
                 return Err(error.help("select the flows of one client with `client`"));
             }
@@ -109,7 +109,7 @@ impl<'t> ThresholdLabels<'t> {
         }
 
         if let Some(label) = &self.client {
-            if !figure.is_of_flows() {
+            if !metric.is_of_flows() {
                 return Err(needless_label_error(label, name, "all clients together"));
             }
             check_has_steps(label, context)?;
@@ -117,8 +117,8 @@ impl<'t> ThresholdLabels<'t> {
         }
 
         if let Some(label) = &self.location {
-            selection.cities = find_cities(label, context)?;
-            if figure.main_measure().definition().at_locations.is_empty() {
+            selection.locations = find_cities(label, context)?;
+            if metric.main_measure().definition().at_locations.is_empty() {
                 return Err(needless_label_error(label, name, "all locations together"));
             }
         }
@@ -126,12 +126,12 @@ impl<'t> ThresholdLabels<'t> {
         if let Some(label) = &self.during {
             selection.period = find_period(label, context)?;
             if selection.period != Period::WholeRun {
-                check_has_phases(label, figure, name)?;
+                check_has_phases(label, metric, name)?;
             }
         }
 
         if let Some(label) = &self.location {
-            check_city_has_period(label, &selection, context)?;
+            check_location_has_period(label, &selection, context)?;
         }
         Ok(selection)
     }
@@ -165,14 +165,14 @@ fn check_has_steps(
 /// Checks that the summary has the figure for the time of an incident.
 fn check_has_phases(
     during: &LabelMatcher,
-    figure: Figure,
+    metric: Metric,
     name: &str,
 ) -> Result<(), ThresholdError> {
-    if figure.has_phases() {
+    if metric.has_phases() {
         return Ok(());
     }
 
-    let stats = figure.main_measure().definition().in_phases;
+    let stats = metric.main_measure().definition().in_phases;
     let error = needless_label_error(during, name, "the whole run");
     if stats.is_empty() {
         return Err(error);
@@ -183,7 +183,7 @@ fn check_has_phases(
 
 /// Rejects a city together with the time of an incident, for which the summary has no rows. Taking
 /// the whole run instead, without being asked, would dilute the incident.
-fn check_city_has_period(
+fn check_location_has_period(
     location: &LabelMatcher,
     selection: &Selection,
     context: &ThresholdContext,
@@ -191,14 +191,14 @@ fn check_city_has_period(
     let is_during_incident = match selection.period {
         Period::WholeRun => false,
         Period::Usual => {
-            selection.figure.is_taken_during_incidents()
+            selection.metric.is_taken_during_incidents()
                 && context
                     .case
                     .is_some_and(|case| !case.fixed_incidents().is_empty())
         }
         _ => true,
     };
-    if !is_during_incident || selection.figure.has_phases_at_locations() {
+    if !is_during_incident || selection.metric.has_phases_at_locations() {
         return Ok(());
     }
 
@@ -223,7 +223,10 @@ fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> Thres
         .help(format!("remove `{}`", label.key.text))
 }
 
-fn find_cities(label: &LabelMatcher, context: &ThresholdContext) -> Result<Cities, ThresholdError> {
+fn find_cities(
+    label: &LabelMatcher,
+    context: &ThresholdContext,
+) -> Result<LocationFilter, ThresholdError> {
     let name = label.value.as_str();
     if name == STAR {
         let message = "`*` could mean all locations together, or each of them";
@@ -231,14 +234,14 @@ fn find_cities(label: &LabelMatcher, context: &ThresholdContext) -> Result<Citie
         return Err(ThresholdError::new(label.value_range.clone(), message).help(help));
     }
     if name == EACH_LOCATION {
-        return Ok(Cities::Each);
+        return Ok(LocationFilter::Each);
     }
     let Some(case) = context.case else {
-        return Ok(Cities::One(name.to_owned()));
+        return Ok(LocationFilter::One(name.to_owned()));
     };
 
     if let Some(location) = find_location(&case.locations, name) {
-        return Ok(Cities::One(case.locations[location].name.clone()));
+        return Ok(LocationFilter::One(case.locations[location].name.clone()));
     }
 
     let codes: Vec<&str> = case.locations.iter().map(|it| it.name.as_str()).collect();

@@ -61,22 +61,22 @@ pub(crate) fn parse_thresholds(
 ) -> Result<Vec<Threshold>, Diagnostics> {
     let mut thresholds = Vec::new();
     let mut errors = Vec::new();
-    let mut first_places: BTreeMap<String, SourceRange> = BTreeMap::new();
+    let mut first_spans: BTreeMap<String, SourceRange> = BTreeMap::new();
 
     for text in texts {
         let without_spaces = remove_spaces(text.get_ref());
-        if let Some(first_place) = first_places.get(&without_spaces) {
+        if let Some(first_span) = first_spans.get(&without_spaces) {
             errors.push(
                 Diagnostic::new(
                     "the same threshold is listed twice",
                     text.span(),
                     "repeated here",
                 )
-                .with_secondary(first_place.clone(), "first used here"),
+                .with_secondary(first_span.clone(), "first used here"),
             );
             continue;
         }
-        first_places.insert(without_spaces, text.span());
+        first_spans.insert(without_spaces, text.span());
 
         match parse_threshold(text.get_ref(), context) {
             Ok(parsed) => thresholds.extend(parsed),
@@ -143,7 +143,7 @@ fn parse_objective(text: &str, context: &ThresholdContext) -> Result<Selection, 
         let names: Vec<String> = subject
             .selections
             .iter()
-            .map(|selection| format!("`{}`", selection.figure.name()))
+            .map(|selection| format!("`{}`", selection.metric.name()))
             .collect();
         let message = format!("`{}` stands for more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));

@@ -1,6 +1,6 @@
 //! Suggests the right name for a wrong one in a threshold.
 
-use edgelag_model::case::{Figure, METRICS, Measure, Metric, OpLabel, Stat};
+use edgelag_model::case::{METRICS, Measure, Metric, MetricDefinition, OpLabel, Stat};
 
 use crate::resolve::thresholds::labels::ThresholdContext;
 use crate::resolve::thresholds::syntax::{Lexeme, ThresholdError};
@@ -73,14 +73,14 @@ fn help_for_complement(words: &str) -> Option<&'static str> {
 fn probable_name(unknown: &str) -> Option<String> {
     if let Some((op, metric)) = unknown.split_once('_')
         && operation_named(op).is_some()
-        && Metric::from_name(metric).is_some()
+        && MetricDefinition::from_name(metric).is_some()
     {
         // A latency needs a statistic.
         let name = if metric == "latency" { "p99" } else { metric };
         return Some(format!("{op}.{name}"));
     }
-    if let Some(figure) = figure_with_label(&unknown.replace('_', " ")) {
-        return Some(figure.name());
+    if let Some(metric) = metric_with_label(&unknown.replace('_', " ")) {
+        return Some(metric.name());
     }
     for metric in METRICS {
         let is_cause = |stat: &Stat| stat.is_cause() && stat.name() == unknown;
@@ -116,7 +116,7 @@ fn name_with_same_words<'n>(unknown: &str, names: &[&'n str]) -> Option<&'n str>
 /// Returns `None` if the text begins neither with a label of several words nor with a namespace.
 pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<ThresholdError> {
     let label = text.split(['<', '>', '=', '!', '{']).next()?.trim_end();
-    if let Some((namespace, figure)) = label.split_once('.')
+    if let Some((namespace, metric)) = label.split_once('.')
         && context.namespaces.contains(&namespace)
         && !is_metric(namespace)
     {
@@ -124,7 +124,7 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
             0..namespace.len(),
             format!("`{namespace}` is a namespace, not a metric"),
         );
-        return Some(error.help(format!("write `{figure}{{namespace=\"{namespace}\"}}`")));
+        return Some(error.help(format!("write `{metric}{{namespace=\"{namespace}\"}}`")));
     }
 
     let words: Vec<&str> = label.split_whitespace().collect();
@@ -133,8 +133,8 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
     }
 
     let spaced = words.join(" ").to_lowercase().replace('_', " ");
-    let name = match figure_with_label(&spaced) {
-        Some(figure) => figure.name(),
+    let name = match metric_with_label(&spaced) {
+        Some(metric) => metric.name(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
@@ -146,14 +146,14 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
 /// Whether a word begins with the name of a metric or of an operation.
 pub(crate) fn is_metric(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
-    operation_named(name).is_some() || Metric::from_name(name).is_some()
+    operation_named(name).is_some() || MetricDefinition::from_name(name).is_some()
 }
 
 /// The figure that tables show under this label, which is in lower case and has no underscores.
-fn figure_with_label(label: &str) -> Option<Figure> {
-    let has_label = |figure: Figure| figure.label().replace('-', " ") == label.replace('-', " ");
-    if let Some(figure) = Figure::all().find(|&figure| has_label(figure)) {
-        return Some(figure);
+fn metric_with_label(label: &str) -> Option<Metric> {
+    let has_label = |metric: Metric| metric.label().replace('-', " ") == label.replace('-', " ");
+    if let Some(metric) = Metric::all().find(|&metric| has_label(metric)) {
+        return Some(metric);
     }
 
     for metric in METRICS {
@@ -164,8 +164,8 @@ fn figure_with_label(label: &str) -> Option<Figure> {
                     metric: metric.id,
                     stat,
                 };
-                if has_label(Figure::Other(measure)) {
-                    return Some(Figure::from_measure(measure));
+                if has_label(Metric::Other(measure)) {
+                    return Some(Metric::from_measure(measure));
                 }
             }
         }

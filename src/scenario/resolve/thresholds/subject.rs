@@ -4,7 +4,7 @@
 //! the metric is required, and `latency` can be left out after an operation: `read.p99`.
 
 use edgelag_model::case::{
-    Figure, Measure, Metric, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
+    Measure, Metric, MetricDefinition, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
 
@@ -23,7 +23,7 @@ pub(super) struct ThresholdSubject {
 
 impl ThresholdSubject {
     pub(super) fn unit(&self) -> Unit {
-        self.selections[0].figure.unit()
+        self.selections[0].metric.unit()
     }
 }
 
@@ -33,7 +33,7 @@ struct SubjectText<'t> {
     name: Lexeme<'t>,
     /// The operations that stand before the metric.
     prefix: Option<OpLabel>,
-    metric: &'static Metric,
+    metric: &'static MetricDefinition,
     labels: ThresholdLabels<'t>,
     stat: Option<Lexeme<'t>>,
 }
@@ -64,7 +64,7 @@ pub(super) fn parse_subject(
     let prefix = operation_named(first.text);
     let second = prefix.and_then(|_| scanner.take_metric_after_dot());
     let name = second.unwrap_or(first);
-    let metric = match Metric::from_name(name.text) {
+    let metric = match MetricDefinition::from_name(name.text) {
         Some(metric) => metric,
         None if prefix.is_some() => MetricName::Latency.definition(),
         None => return Err(unknown_metric_error(&name)),
@@ -81,13 +81,13 @@ pub(super) fn parse_subject(
         stat,
     };
 
-    let mut figures = text.figures(context)?;
-    keep_performed(&mut figures, context);
+    let mut metrics = text.metrics(context)?;
+    keep_performed(&mut metrics, context);
 
     let name = text.name.text;
     let mut selections = Vec::new();
-    for figure in figures {
-        selections.push(text.labels.select(figure, name, context)?);
+    for metric in metrics {
+        selections.push(text.labels.select(metric, name, context)?);
     }
     Ok(ThresholdSubject {
         name: name.to_owned(),
@@ -96,7 +96,7 @@ pub(super) fn parse_subject(
 }
 
 impl SubjectText<'_> {
-    fn figures(&self, context: &ThresholdContext) -> Result<Vec<Figure>, ThresholdError> {
+    fn metrics(&self, context: &ThresholdContext) -> Result<Vec<Metric>, ThresholdError> {
         let metric = self.metric.id;
         let stat = self.find_stat()?;
 
@@ -108,8 +108,8 @@ impl SubjectText<'_> {
             (None, MetricName::StaleRate) => vec![OpLabel::READ],
             (None, _) => vec![OpLabel::All],
         };
-        let figure = |op| Figure::from_measure(Measure { op, metric, stat });
-        Ok(ops.into_iter().map(figure).collect())
+        let for_op = |op| Metric::from_measure(Measure { op, metric, stat });
+        Ok(ops.into_iter().map(for_op).collect())
     }
 
     /// The operations that the prefix or the label `op` selects, if there is either.
@@ -185,7 +185,7 @@ impl SubjectText<'_> {
     }
 }
 
-fn op_in_label(label: &LabelMatcher, metric: &Metric) -> Result<OpLabel, ThresholdError> {
+fn op_in_label(label: &LabelMatcher, metric: &MetricDefinition) -> Result<OpLabel, ThresholdError> {
     let name = &label.value;
     if let Some(&op) = metric.ops.iter().find(|op| op.name() == name) {
         return Ok(op);
@@ -210,18 +210,18 @@ fn is_only_kind_of_write(op: OpLabel, context: &ThresholdContext) -> bool {
 
 /// Removes the figures about operations that the case does not have, unless none would remain:
 /// `error_rate` is no threshold for writes if nobody writes.
-fn keep_performed(figures: &mut Vec<Figure>, context: &ThresholdContext) {
-    let is_performed = |figure: &Figure| {
-        figure.measures().iter().any(|measure| match measure.op {
+fn keep_performed(metrics: &mut Vec<Metric>, context: &ThresholdContext) {
+    let is_performed = |metric: &Metric| {
+        metric.measures().iter().any(|measure| match measure.op {
             OpLabel::Op(kind) => performs(context, kind),
             _ => true,
         })
     };
 
-    if figures.iter().any(is_performed) {
-        figures.retain(is_performed);
+    if metrics.iter().any(is_performed) {
+        metrics.retain(is_performed);
     } else {
-        figures.truncate(1);
+        metrics.truncate(1);
     }
 }
 

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricDefinition;
 
 use crate::text::{Diagnostic, Document};
 
@@ -34,8 +34,8 @@ impl ThresholdError {
 
     /// Places the error inside `text`, which is a string of `document`.
     pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
-        let place = document.place_within_string(&text.span(), text.get_ref(), &self.range);
-        let mut diagnostic = Diagnostic::unlabeled(self.message, place);
+        let span = document.span_within_string(&text.span(), text.get_ref(), &self.range);
+        let mut diagnostic = Diagnostic::unlabeled(self.message, span);
         diagnostic.help = self.help;
         diagnostic
     }
@@ -82,7 +82,7 @@ impl<'t> Scanner<'t> {
         let start = self.position;
         if self.take_char('.') {
             let name = self.take_word("_");
-            if Metric::from_name(name.text).is_some() {
+            if MetricDefinition::from_name(name.text).is_some() {
                 return Some(name);
             }
         }

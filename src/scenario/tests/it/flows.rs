@@ -206,7 +206,7 @@ fn the_bursts_of_a_flow_are_one_incident() {
     let incidents =
         with_settings(UNCACHED_SITE, &[bursts, "client.visitors.steps.2.at=SIN"]).incidents();
     assert_eq!(incidents.len(), 1);
-    assert_eq!(incidents[0].places.len(), 1);
+    assert_eq!(incidents[0].locations.len(), 1);
 }
 
 /// A flow that waits for half the duration sends its second step at the full rate from time zero

@@ -27,8 +27,8 @@ pub(super) fn labels(scenario: &Scenario) -> Vec<&str> {
     cases.map(|case| case.label.as_str()).collect()
 }
 
-pub(super) fn regions(places: &str) -> Setting {
-    Setting::regions(&[places.to_owned()])
+pub(super) fn regions(locations: &str) -> Setting {
+    Setting::regions(&[locations.to_owned()])
 }
 
 fn on_two_systems() -> Setting {
@@ -174,22 +174,22 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     locations
 }
 
-/// The property of `--regions`, for every preset and for one to five places: the result is valid,
-/// and either each place has a replica and all replicas are in the places, or a note says what
-/// differs. The first place always has one.
+/// The property of `--regions`, for every preset and for one to five locations: the result is valid,
+/// and either each location has a replica and all replicas are in the locations, or a note says what
+/// differs. The first location always has one.
 #[test]
 #[ignore = "slow"]
 fn every_system_moves_to_the_regions_or_says_why_not() {
-    const PLACES: [&str; 5] = ["SYD", "aws:sa-east-1", "JNB", "BOM", "MAD"];
+    const LOCATIONS: [&str; 5] = ["SYD", "aws:sa-east-1", "JNB", "BOM", "MAD"];
 
     let mut refused = Vec::new();
     for preset in presets() {
         for count in [1, 2, 3, 5] {
-            let places = &PLACES[..count];
+            let locations = &LOCATIONS[..count];
             let on = Setting::on(&[preset.name]);
             let scenario = match loaded(
                 &WORKLOAD.replace("preferences", "kv"),
-                &[regions(&places.join(",")), on],
+                &[regions(&locations.join(",")), on],
             ) {
                 Ok(scenario) => scenario,
                 Err(error) => {
@@ -200,15 +200,15 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
             };
 
             let replicas = replica_locations(&scenario);
-            assert_eq!(replicas[0], places[0], "{}", preset.name);
+            assert_eq!(replicas[0], locations[0], "{}", preset.name);
 
-            let fits = replicas == places;
+            let fits = replicas == locations;
             let has_note = scenario.notes.iter().any(|note| note.starts_with("`kv`"));
             assert_eq!(fits, !has_note, "{}: {replicas:?}", preset.name);
         }
     }
 
-    // A single place cannot hold what needs a second region; that is an error, not a silent change.
+    // A single location cannot hold what needs a second region; that is an error, not a silent change.
     refused.retain(|refusal| !refusal.contains(" in 1: "));
     assert!(refused.is_empty(), "{refused:#?}");
 }
@@ -245,7 +245,7 @@ fn leaders_nodes_and_quorums_move_with_the_replicas() {
         "{ Sydney = 3, gru = 3, JNB = 3 }"
     );
 
-    // A node keeps its role, and a location of witnesses takes the last place.
+    // A node keeps its role, and a location of witnesses takes the last location.
     let foundationdb = on_preset("foundationdb", &[regions("SYD,GRU")]);
     assert_eq!(
         replication(&foundationdb, "consensus.witnesses"),
@@ -254,7 +254,7 @@ fn leaders_nodes_and_quorums_move_with_the_replicas() {
     let witness = on_preset("dynamodb-mrsc-witness", &[regions("SYD,GRU,JNB")]);
     assert_eq!(replication(&witness, "consensus.witnesses"), r#"["JNB"]"#);
 
-    // Service times that are given by place.
+    // Service times that are given by location.
     let by_place = indoc! {"
         extends = 'cards/postgres-async.toml'
         site.store = { at = ['IAD', 'FRA', 'SIN'], service = '1ms' }"};

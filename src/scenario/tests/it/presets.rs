@@ -332,7 +332,7 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
 /// (Fastly).
 #[test]
 #[ignore = "slow"]
-fn purge_times_match_published_figures() {
+fn purge_times_match_published_values() {
     let cloudflare = show("cdn-purge", &["trials=20"]);
     let median = 1e3 * cloudflare.read("staleness", "p50").value;
     assert!((100.0..150.0).contains(&median), "{median} ms");

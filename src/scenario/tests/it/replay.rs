@@ -43,11 +43,11 @@ fn location<'s>(scenario: &'s Scenario, record: &Record) -> &'s str {
 fn exported(scenario: &Scenario, history: &History) -> String {
     let mut csv = "time,location,operation,key\n".to_owned();
     for record in &history.records {
-        let place = location(scenario, record);
+        let location = location(scenario, record);
         let nanos = record.begun.as_nanos();
         let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
         let op = record.kind.name();
-        csv += &format!("{seconds},{place},{op},number {}\n", record.key.0);
+        csv += &format!("{seconds},{location},{op},number {}\n", record.key.0);
     }
     csv
 }
@@ -514,10 +514,10 @@ fn a_trace_that_changes_is_an_error() {
         for scenario in [short, long] {
             let case = &scenario.cases[0];
             let trace = case.populations[0].trace.as_ref().expect("it is replayed");
-            assert_eq!(trace.broken_reason(), None);
+            assert_eq!(trace.read_error(), None);
 
             record_trial(case, 0).expect("nothing waits");
-            assert!(trace.broken_reason().is_some(), "{later}");
+            assert!(trace.read_error().is_some(), "{later}");
         }
     }
 }

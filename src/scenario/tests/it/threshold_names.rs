@@ -1,7 +1,7 @@
 //! What the names in thresholds stand for.
 
 use edgelag_model::case::{
-    Cities, Figure, METRICS, Measure, MetricName, Operator, Stat, Threshold,
+    LocationFilter, METRICS, Measure, Metric, MetricName, Operator, Stat, Threshold,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
@@ -15,11 +15,11 @@ fn thresholds(threshold: &str, text: &str) -> Vec<Threshold> {
         .thresholds
 }
 
-fn figures(threshold: &str, text: &str) -> Vec<Figure> {
+fn metrics(threshold: &str, text: &str) -> Vec<Metric> {
     let thresholds = thresholds(threshold, text);
     thresholds
         .iter()
-        .map(|threshold| threshold.selection.figure)
+        .map(|threshold| threshold.selection.metric)
         .collect()
 }
 
@@ -36,19 +36,19 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
 /// The property behind "names in the table are not names in thresholds": whatever a table shows can
 /// be required, by its name; and its label is that name, or leads to it.
 #[test]
-fn each_figure_is_found_by_its_name_and_by_its_label() {
+fn each_metric_is_found_by_its_name_and_by_its_label() {
     let percentiles = [
-        Figure::Staleness(Stat::P99),
-        Figure::Read(Stat::P99_9),
-        Figure::Write(Stat::Mean),
+        Metric::Staleness(Stat::P99),
+        Metric::Read(Stat::P99_9),
+        Metric::Write(Stat::Mean),
     ];
 
-    for figure in Figure::all().chain(percentiles) {
-        let name = figure.name();
-        assert_eq!(figures(&format!("{name} == 0"), EXACT), [figure]);
+    for metric in Metric::all().chain(percentiles) {
+        let name = metric.name();
+        assert_eq!(metrics(&format!("{name} == 0"), EXACT), [metric]);
 
-        if figure.label() != name {
-            let said = error(&requiring(&[&format!("{} == 0", figure.label())], EXACT));
+        if metric.label() != name {
+            let said = error(&requiring(&[&format!("{} == 0", metric.label())], EXACT));
             assert!(said.contains(&format!(" `{name}`")), "{said}");
         }
     }
@@ -58,14 +58,14 @@ fn each_figure_is_found_by_its_name_and_by_its_label() {
 #[test]
 #[ignore = "slow"]
 fn each_row_of_the_summary_can_be_required() {
-    for metric in METRICS {
-        for op in metric.ops {
-            for stat in metric.stats_at(None) {
-                let threshold = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, metric.name);
-                let [figure] = figures(&threshold, EXACT).try_into().unwrap();
+    for definition in METRICS {
+        for op in definition.ops {
+            for stat in definition.stats_at(None) {
+                let threshold = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, definition.name);
+                let [metric] = metrics(&threshold, EXACT).try_into().unwrap();
                 assert_eq!(
-                    figures(&format!("{} == 0", figure.name()), EXACT),
-                    [figure],
+                    metrics(&format!("{} == 0", metric.name()), EXACT),
+                    [metric],
                     "{threshold}"
                 );
             }
@@ -91,28 +91,28 @@ fn other_words_for_how_long_lead_to_staleness() {
 #[test]
 fn a_name_selects_its_operations_and_statistic() {
     for (threshold, expected) in [
-        ("stale_rate < 1%", &[Figure::StaleRate][..]),
-        ("hit_ratio > 1%", &[Figure::HitRatio]),
-        ("utilization < 80%", &[Figure::Utilization]),
-        ("cost{op=*}.per_month < 5 USD", &[Figure::Cost]),
-        ("latency{op=write}.p99 < 1s", &[Figure::WRITE_P99]),
-        ("read.latency.p99 < 1s", &[Figure::READ_P99]),
-        ("write.error_rate < 1%", &[Figure::WriteErrorRate]),
-        ("staleness < 1s", &[Figure::MAX_STALENESS]),
-        ("latency.p50 < 1s", &[Figure::READ_P50, Figure::WRITE_P50]),
+        ("stale_rate < 1%", &[Metric::StaleRate][..]),
+        ("hit_ratio > 1%", &[Metric::HitRatio]),
+        ("utilization < 80%", &[Metric::Utilization]),
+        ("cost{op=*}.per_month < 5 USD", &[Metric::Cost]),
+        ("latency{op=write}.p99 < 1s", &[Metric::WRITE_P99]),
+        ("read.latency.p99 < 1s", &[Metric::READ_P99]),
+        ("write.error_rate < 1%", &[Metric::WriteErrorRate]),
+        ("staleness < 1s", &[Metric::MAX_STALENESS]),
+        ("latency.p50 < 1s", &[Metric::READ_P50, Metric::WRITE_P50]),
         (
             "error_rate < 1%",
-            &[Figure::ReadErrorRate, Figure::WriteErrorRate],
+            &[Metric::ReadErrorRate, Metric::WriteErrorRate],
         ),
-        ("error_rate{op=write} < 1%", &[Figure::WriteErrorRate]),
+        ("error_rate{op=write} < 1%", &[Metric::WriteErrorRate]),
     ] {
-        assert_eq!(figures(threshold, EXACT), expected, "{threshold}");
+        assert_eq!(metrics(threshold, EXACT), expected, "{threshold}");
     }
 
     let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
     assert_eq!(
-        figures("error_rate < 1%", &only_reads),
-        [Figure::ReadErrorRate]
+        metrics("error_rate < 1%", &only_reads),
+        [Metric::ReadErrorRate]
     );
 }
 
@@ -125,7 +125,7 @@ fn one_of_several_kinds_of_writes_keeps_its_own_threshold() {
     let [threshold] = thresholds("error_rate{op=update} < 1%", &mixed)
         .try_into()
         .unwrap();
-    assert_eq!(threshold.selection.figure, Figure::Other(of_updates));
+    assert_eq!(threshold.selection.metric, Metric::Other(of_updates));
     assert_eq!(threshold.operator, Operator::Less);
     assert_eq!(threshold.limit, 0.01);
 }
@@ -147,11 +147,11 @@ fn a_complement_is_translated_with_its_limit() {
 /// operation if there is one.
 #[test]
 fn thresholds_and_files_use_the_same_names() {
-    for figure in Figure::all() {
-        let name = figure.name();
-        let metric = figure.main_measure().metric;
-        let is_short_for_latency = metric == MetricName::Latency;
-        let has_metric = name.split('.').any(|word| word == metric.name());
+    for metric in Metric::all() {
+        let name = metric.name();
+        let id = metric.main_measure().metric;
+        let is_short_for_latency = id == MetricName::Latency;
+        let has_metric = name.split('.').any(|word| word == id.name());
         assert!(has_metric || is_short_for_latency, "{name}");
     }
 }
@@ -186,8 +186,8 @@ fn labels_stand_before_or_after_the_statistic() {
         r#"read.p99{location="SIN"} < 1s"#,
     ] {
         let selection = thresholds(threshold, EXACT).remove(0).selection;
-        assert_eq!(selection.figure, Figure::READ_P99);
-        assert_eq!(selection.cities, Cities::One("SIN".to_owned()));
+        assert_eq!(selection.metric, Metric::READ_P99);
+        assert_eq!(selection.locations, LocationFilter::One("SIN".to_owned()));
     }
 }
 
@@ -210,7 +210,7 @@ fn options_add_thresholds_and_replace_the_objective() {
     let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
-    assert_eq!(objective.selection.figure, Figure::StaleRate);
+    assert_eq!(objective.selection.metric, Metric::StaleRate);
 
     // The marker is below the name, although the threshold has quotes.
     let wrong = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
@@ -220,7 +220,7 @@ fn options_add_thresholds_and_replace_the_objective() {
 }
 
 #[test]
-fn a_scenario_has_one_objective_with_one_figure() {
+fn a_scenario_has_one_objective_with_one_metric() {
     for (top, tables, expected) in [
         (
             "minimize = 'stale_rate'\nmaximize = 'throughput'",

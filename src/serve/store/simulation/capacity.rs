@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use edgelag_model::case::SystemLimits;
 
 use super::Simulation;
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 use crate::store::client::{Action, Operation};
 use crate::store::error::StoreError;
 use crate::store::values::Usage;
@@ -15,10 +15,10 @@ impl Simulation<'_> {
     /// `operations`.
     pub(super) fn check_capacity(
         &self,
-        place: &Place,
+        entry_point: &EntryPoint,
         operations: &[Operation],
     ) -> Result<(), StoreError> {
-        let Some(limits) = &self.scenario.case.namespaces[place.namespace].limits else {
+        let Some(limits) = &self.scenario.case.namespaces[entry_point.namespace].limits else {
             return Ok(());
         };
 
@@ -38,7 +38,7 @@ impl Simulation<'_> {
         };
 
         // Counting visits all keys, so it is done only near a limit.
-        let values = &self.values[place.namespace];
+        let values = &self.values[entry_point.namespace];
         let known = values.known();
         let at_most = Usage {
             keys: usage.keys + known.keys,
@@ -48,10 +48,10 @@ impl Simulation<'_> {
             return Ok(());
         }
 
-        for (name, key) in values.list(place, "", None) {
-            let version = self
-                .live
-                .nearest_version(place.namespace, place.location, key);
+        for (name, key) in values.list(entry_point, "", None) {
+            let version =
+                self.live
+                    .nearest_version(entry_point.namespace, entry_point.location, key);
             if let Some(content) = values.get(key, version)
                 && !sizes.contains_key(name)
             {

@@ -14,7 +14,7 @@ use edgelag_cli::failure::CliError;
 use edgelag_sim::Live;
 
 use crate::clock::{Clock, Pace};
-use crate::scenario::{Place, ServedScenario};
+use crate::scenario::{EntryPoint, ServedScenario};
 use crate::store::client::{ClockState, Completed, Reply, StoreRequest};
 use crate::store::lists::CachedLists;
 use crate::store::log::Log;
@@ -50,7 +50,7 @@ pub(super) struct Simulation<'s> {
 
 /// Operations that began together.
 struct Batch {
-    place: Place,
+    entry_point: EntryPoint,
     operations: Vec<Begun>,
     reply: Reply<Vec<Completed>>,
 }
@@ -124,8 +124,8 @@ impl<'s> Simulation<'s> {
 
     fn handle(&mut self, request: StoreRequest) -> Result<(), CliError> {
         match request {
-            StoreRequest::Operate(place, operations, reply) => {
-                self.operate(place, operations, reply)?;
+            StoreRequest::Operate(entry_point, operations, reply) => {
+                self.operate(entry_point, operations, reply)?;
             }
             StoreRequest::List(query, reply) => {
                 reply.compute(|| self.list(query));
@@ -138,7 +138,9 @@ impl<'s> Simulation<'s> {
             }
             StoreRequest::Log(since, reply) => reply.compute(|| self.log_since(since)),
             StoreRequest::StaleRead(id, reply) => reply.compute(|| self.stale_read(id)),
-            StoreRequest::Map(place, key, reply) => reply.compute(|| Ok(self.map(&place, &key))),
+            StoreRequest::Map(entry_point, key, reply) => {
+                reply.compute(|| Ok(self.map(&entry_point, &key)))
+            }
         }
         Ok(())
     }

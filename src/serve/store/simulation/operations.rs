@@ -9,10 +9,10 @@ use edgelag_sim::{Holder, OutsideOperation, Record};
 
 use super::{Batch, Begun, POLL, Simulation, Unnumbered};
 use crate::clock::Pace;
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 use crate::store::client::{Action, Completed, Operation, Reply};
 use crate::store::error::StoreError;
-use crate::store::log::{Judgment, LogEntry};
+use crate::store::log::{Freshness, LogEntry};
 use crate::store::values::{Content, KeyName};
 
 /// A get is compared with this number of the last writes to its key. Older ones have been replaced
@@ -30,14 +30,14 @@ impl Simulation<'_> {
     /// Begins operations. With a manual clock, time moves until they have ended.
     pub(super) fn operate(
         &mut self,
-        place: Place,
+        entry_point: EntryPoint,
         operations: Vec<Operation>,
         reply: Reply<Vec<Completed>>,
     ) -> Result<(), CliError> {
         if reply.is_abandoned() {
             return Ok(());
         }
-        let admitted = match self.admit(&place, operations) {
+        let admitted = match self.admit(&entry_point, operations) {
             Ok(admitted) => admitted,
             Err(error) => {
                 reply.send(Err(error));
@@ -46,12 +46,14 @@ impl Simulation<'_> {
         };
 
         let mut batch = Batch {
-            place,
+            entry_point,
             operations: Vec::new(),
             reply,
         };
         for operation in admitted {
-            batch.operations.push(self.begin(&batch.place, operation));
+            batch
+                .operations
+                .push(self.begin(&batch.entry_point, operation));
         }
 
         if self.clock.pace() == Pace::Manual {
@@ -71,19 +73,19 @@ impl Simulation<'_> {
     /// numbers only the keys that it meets.
     fn admit(
         &self,
-        place: &Place,
+        entry_point: &EntryPoint,
         operations: Vec<Operation>,
     ) -> Result<Vec<Admitted>, StoreError> {
         if self.live.now() >= self.duration() {
             return Err(StoreError::BeyondEnd);
         }
         self.memory.check()?;
-        self.check_capacity(place, &operations)?;
+        self.check_capacity(entry_point, &operations)?;
 
         let names = operations
             .iter()
-            .map(|operation| KeyName::new(place, &operation.key));
-        self.values[place.namespace].check_room(&names.collect())?;
+            .map(|operation| KeyName::new(entry_point, &operation.key));
+        self.values[entry_point.namespace].check_room(&names.collect())?;
 
         let mut admitted = Vec::new();
         for operation in operations {
@@ -96,7 +98,7 @@ impl Simulation<'_> {
         Ok(admitted)
     }
 
-    fn begin(&mut self, place: &Place, admitted: Admitted) -> Begun {
+    fn begin(&mut self, entry_point: &EntryPoint, admitted: Admitted) -> Begun {
         let Admitted { operation, content } = admitted;
         let (action, kind, ttl, expires) = match &operation.action {
             Action::Get { cache_ttl } => ("get", OpKind::Read, *cache_ttl, None),
@@ -104,14 +106,16 @@ impl Simulation<'_> {
             Action::Delete => ("delete", OpKind::Delete, None, None),
         };
 
-        let name = KeyName::new(place, &operation.key);
-        let key = self.values[place.namespace].number(name, self.live.now(), ttl);
-        self.recorder.name(place, &operation.key, key);
+        let name = KeyName::new(entry_point, &operation.key);
+        let key = self.values[entry_point.namespace].number(name, self.live.now(), ttl);
+        self.recorder.name(entry_point, &operation.key, key);
 
-        let (_, holder) = self.live.would_return(place.namespace, place.location, key);
+        let (_, holder) = self
+            .live
+            .would_return(entry_point.namespace, entry_point.location, key);
         let record = self.live.begin(OutsideOperation {
-            population: self.scenario.outside[place.namespace],
-            location: place.location,
+            population: self.scenario.outside[entry_point.namespace],
+            location: entry_point.location,
             key,
             kind,
             ttl,
@@ -125,7 +129,7 @@ impl Simulation<'_> {
             });
         }
         if kind != OpKind::Read {
-            let writes = self.writes.entry((place.namespace, key)).or_default();
+            let writes = self.writes.entry((entry_point.namespace, key)).or_default();
             writes.truncate(COMPARED_WRITES - 1);
             writes.push_front(record);
         }
@@ -173,7 +177,7 @@ impl Simulation<'_> {
 
             let mut results = Vec::new();
             for operation in batch.operations {
-                results.push(self.complete(&batch.place, operation)?);
+                results.push(self.complete(&batch.entry_point, operation)?);
             }
             batch.reply.send(Ok(results));
         }
@@ -181,7 +185,11 @@ impl Simulation<'_> {
     }
 
     /// The result of an operation that has ended. Adds it to the log.
-    fn complete(&mut self, place: &Place, operation: Begun) -> Result<Completed, CliError> {
+    fn complete(
+        &mut self,
+        entry_point: &EntryPoint,
+        operation: Begun,
+    ) -> Result<Completed, CliError> {
         let record = *self.live.record(operation.record);
         let content = if record.kind == OpKind::Read && record.failure().is_none() {
             self.values[record.namespace]
@@ -198,12 +206,12 @@ impl Simulation<'_> {
             at: record.begun.as_secs_f64(),
             operation: operation.action,
             location: self.scenario.location_name(record.location).to_owned(),
-            namespace: place.name.clone(),
+            namespace: entry_point.name.clone(),
             key: operation.key,
             latency_ms: record.ended().since(record.begun).as_nanos() as f64 / 1e6,
             failure: record.failure().map(Failure::name),
             version: record.version().number(),
-            judgment: self.judgment(&record, content.is_some()),
+            freshness: self.freshness(&record, content.is_some()),
         })?;
         Ok(Completed {
             entry,
@@ -214,12 +222,12 @@ impl Simulation<'_> {
     }
 
     /// Judges a successful get.
-    fn judgment(&self, record: &Record, found: bool) -> Option<Judgment> {
+    fn freshness(&self, record: &Record, found: bool) -> Option<Freshness> {
         if record.writes() || record.failure().is_some() {
             return None;
         }
 
-        Some(Judgment {
+        Some(Freshness {
             found,
             newest: self.newest_committed(record.namespace, record.key, record.begun),
             stale: record.staleness().is_some(),

@@ -4,7 +4,7 @@ use edgelag_base::{Duration, LocationIx};
 use edgelag_sim::Holder;
 
 use super::Simulation;
-use crate::scenario::Place;
+use crate::scenario::EntryPoint;
 use crate::store::client::{ListQuery, ListedKey, MapEntry, Page, StaleRead};
 use crate::store::error::StoreError;
 use crate::store::log::LogEntry;
@@ -19,9 +19,9 @@ impl Simulation<'_> {
     pub(super) fn stale_read(&self, id: u64) -> Result<StaleRead, StoreError> {
         let entry = self.log.find(id).ok_or(StoreError::NoStaleRead { id })?;
         if !entry
-            .judgment
+            .freshness
             .as_ref()
-            .is_some_and(|judgment| judgment.stale)
+            .is_some_and(|freshness| freshness.stale)
         {
             return Err(StoreError::NoStaleRead { id });
         }
@@ -38,9 +38,9 @@ impl Simulation<'_> {
     }
 
     /// What each location would return for a key now.
-    pub(super) fn map(&self, place: &Place, key: &str) -> Vec<MapEntry> {
-        let namespace = place.namespace;
-        let key = self.values[namespace].find(&KeyName::new(place, key));
+    pub(super) fn map(&self, entry_point: &EntryPoint, key: &str) -> Vec<MapEntry> {
+        let namespace = entry_point.namespace;
+        let key = self.values[namespace].find(&KeyName::new(entry_point, key));
         let newest = match key {
             Some(key) => self.newest_committed(namespace, key, self.live.now()),
             None => 0,
@@ -72,7 +72,7 @@ impl Simulation<'_> {
     /// Lists keys. A location returns an earlier page as long as it keeps it.
     pub(super) fn list(&mut self, query: ListQuery) -> Result<Page, StoreError> {
         self.memory.check()?;
-        let ttl = self.scenario.case.namespaces[query.place.namespace].list_ttl;
+        let ttl = self.scenario.case.namespaces[query.entry_point.namespace].list_ttl;
         if !query.uses_cache || ttl == Duration::ZERO {
             return Ok(self.list_replica(&query));
         }
@@ -88,14 +88,14 @@ impl Simulation<'_> {
 
     /// Lists the keys that the replica nearest to a location holds now.
     fn list_replica(&self, query: &ListQuery) -> Page {
-        let place = &query.place;
-        let values = &self.values[place.namespace];
+        let entry_point = &query.entry_point;
+        let values = &self.values[entry_point.namespace];
 
         let mut keys = Vec::new();
-        for (name, key) in values.list(place, &query.prefix, query.after.as_deref()) {
-            let version = self
-                .live
-                .nearest_version(place.namespace, place.location, key);
+        for (name, key) in values.list(entry_point, &query.prefix, query.after.as_deref()) {
+            let version =
+                self.live
+                    .nearest_version(entry_point.namespace, entry_point.location, key);
             let Some(content) = values.get(key, version) else {
                 continue;
             };

@@ -10,7 +10,7 @@ use super::drawn_reads::DrawnRead;
 use crate::client::arrivals::ArrivalStream;
 use crate::direct::access::AccessDelay;
 use crate::event::CacheId;
-use crate::oracle::AnswerSource;
+use crate::oracle::ResponseSource;
 use crate::requests::{CheckedRead, Request};
 
 /// Sampled trials are never simulated by location, so each read stands only for itself.
@@ -146,7 +146,7 @@ impl GroupReads<'_> {
         );
         world.route_effects();
 
-        self.respond(readers, read, outcome.snapshot, AnswerSource::Fetched);
+        self.respond(readers, read, outcome.snapshot, ResponseSource::Fetched);
         true
     }
 
@@ -157,14 +157,14 @@ impl GroupReads<'_> {
         readers: Readers,
         read: &DrawnRead,
         snapshot: Snapshot,
-        source: AnswerSource,
+        source: ResponseSource,
     ) {
         let Readers { cache, key, access } = readers;
         let context = &mut self.world.context;
         let group = &self.world.groups[cache.namespace];
 
         let invoked = read.invoked(access);
-        let judged = CheckedRead {
+        let checked = CheckedRead {
             kind: OpKind::Read,
             invoked,
             since: invoked,
@@ -175,7 +175,7 @@ impl GroupReads<'_> {
             at: context.now() + access.down(read.rng_stream),
         };
 
-        self.world.meters[cache.namespace].count_read(group, cache.location, key, &judged);
-        context.count_answer(read.rng_stream, judged.at, judged.snapshot.version);
+        self.world.meters[cache.namespace].count_read(group, cache.location, key, &checked);
+        context.count_response(read.rng_stream, checked.at, checked.snapshot.version);
     }
 }

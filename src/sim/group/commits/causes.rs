@@ -6,14 +6,14 @@ use edgelag_model::replication::Coupling;
 
 use super::Oracle;
 use crate::group::ReplicaGroup;
-use crate::oracle::{AnswerSource, Cause, Loss, Verdict, cause};
+use crate::oracle::{Cause, Loss, ResponseSource, Verdict, cause};
 
 impl ReplicaGroup<'_> {
     /// Whether a read that returns `returned` sees the write of `written`, or a newer one.
     #[inline]
     pub(crate) fn sees(&self, key: KeyId, returned: Version, written: Version) -> bool {
         match self.commits.write_order() {
-            Some(order) => order.place(key, returned) >= order.place(key, written),
+            Some(order) => order.ordinal(key, returned) >= order.ordinal(key, written),
             None => self.replicas.covers(returned, written),
         }
     }
@@ -23,7 +23,7 @@ impl ReplicaGroup<'_> {
     pub(crate) fn cause(
         &self,
         key: KeyId,
-        source: AnswerSource,
+        source: ResponseSource,
         snapshot: Snapshot,
         verdict: Verdict,
     ) -> Option<Cause> {

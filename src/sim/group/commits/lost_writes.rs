@@ -237,7 +237,7 @@ impl ReplicaGroup<'_> {
     /// Records a new version that replicas keep despite its old timestamp. For example, the write
     /// with the later timestamp was lost in a failover, so nothing supersedes this one.
     pub(crate) fn note_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
-        if !self.spec.has_faults || self.commits.place(key, new).superseded_by().is_none() {
+        if !self.spec.has_faults || self.commits.ordinal(key, new).superseded_by().is_none() {
             return;
         }
 
@@ -258,7 +258,7 @@ impl ReplicaGroup<'_> {
         weight: u64,
         tally: &mut NamespaceTally,
     ) {
-        let mut is_discarded = self.commits.place(key, version).superseded_by().is_some();
+        let mut is_discarded = self.commits.ordinal(key, version).superseded_by().is_some();
         if let Some(kept) = self
             .commits
             .lost_writes
@@ -304,7 +304,7 @@ impl ReplicaGroup<'_> {
         let end = trial.traffic_until(duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
-            let verdict = ledger.judge(key, newest, end, end);
+            let verdict = ledger.check(key, newest, end, end);
             if verdict.is_stale() {
                 let readers = &self.spec.visibility.readers;
                 let age = verdict.overdue(end);

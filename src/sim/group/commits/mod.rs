@@ -7,7 +7,7 @@ use edgelag_base::{KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
-use crate::oracle::{CausalLedger, CommitHistory, Ledger, Loss, Place, Updates, WriteOrder};
+use crate::oracle::{CausalLedger, CommitHistory, Ledger, Loss, Ordinal, Updates, WriteOrder};
 use lost_writes::LostWrites;
 use received_changes::ReceivedChanges;
 use retention::Retention;
@@ -71,10 +71,10 @@ impl Commits {
     }
 
     /// The place of a version in the order of writes, if replicas do not merge.
-    pub(crate) fn place(&self, key: KeyId, version: Version) -> Place {
+    pub(crate) fn ordinal(&self, key: KeyId, version: Version) -> Ordinal {
         match self.write_order() {
-            Some(order) => order.place(key, version),
-            None => Place::from_version(version),
+            Some(order) => order.ordinal(key, version),
+            None => Ordinal::from_version(version),
         }
     }
 

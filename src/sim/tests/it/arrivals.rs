@@ -35,7 +35,10 @@ fn instants(process: &ArrivalProcess, rng_stream: RngStream, duration: Time) -> 
 }
 
 fn stream_at<'c>(case: &'c Case, name: &str) -> &'c Stream {
-    let position = case.locations.iter().position(|place| place.name == name);
+    let position = case
+        .locations
+        .iter()
+        .position(|location| location.name == name);
     let location = LocationIx(position.expect("it is there") as u16);
     case.populations[0]
         .streams

@@ -117,7 +117,7 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
             let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
                 .expect("it exceeds no limit");
             let tally = &trial.namespaces[0];
-            assert_eq!(tally.all.op(OpKind::Read).judged.stale, 0, "{text}");
+            assert_eq!(tally.all.op(OpKind::Read).checked.stale, 0, "{text}");
             assert_eq!(tally.not_found, 0, "{text}");
         }
     }

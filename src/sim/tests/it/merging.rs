@@ -39,23 +39,23 @@ fn a_strict_quorum_that_merges_is_never_stale() {
         .policies(&[policy::strict_quorum])
         .sometimes(Feature::ReadRepair, 80);
 
-    let mut judged = 0;
+    let mut checked = 0;
     scenarios.check(90, |sample| {
         for trial in sample.trials() {
             let tally = &trial.namespaces[0];
             for kind in [OpKind::Read, OpKind::Update] {
-                assert_eq!(tally.all.op(kind).judged.stale, 0);
+                assert_eq!(tally.all.op(kind).checked.stale, 0);
             }
             let (kept, all) = tally.updates_kept.as_fraction();
             assert_eq!(kept, all);
 
             // A completed write has committed, and so has the result of a read that is not ahead.
             let sessions = tally.all.sessions.reads;
-            assert_eq!(sessions.broken[0], 0);
-            judged += sessions.judged[0];
+            assert_eq!(sessions.violated[0], 0);
+            checked += sessions.checked[0];
         }
     });
-    assert!(judged > 1_000, "{judged}");
+    assert!(checked > 1_000, "{checked}");
 }
 
 /// Trials are independent and have their own random streams, so results do not depend on the number

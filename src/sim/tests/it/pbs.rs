@@ -147,15 +147,15 @@ fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<Expected>> {
 
 /// The scenario at one point of its sweep, with this number of isolated writes and half as many
 /// probed ones; one operation per 10 s.
-fn run_point(places: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Finding {
+fn run_point(locations: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Finding {
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
-    let begin_at = places.split(',').count() as f64;
+    let begin_at = locations.split(',').count() as f64;
     let duration = (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64;
     let writes_per_trial = (writes / f64::from(TRIALS)) as u64;
 
     let mut settings = vec![
-        format!(r#"sweep."client.pbs.at"=[[{places}]]"#),
+        format!(r#"sweep."client.pbs.at"=[[{locations}]]"#),
         format!(r#"duration="{duration}s""#),
         format!("namespace.pbs.visibility.isolated_writes={writes_per_trial}"),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
@@ -169,11 +169,11 @@ fn run_point(places: &str, quorum: Quorum, writes: f64, more: &[&str]) -> Findin
 }
 
 /// Runs each point of a table once and compares it with its rows.
-fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
+fn holds(locations: &str, table: Table, writes: f64, more: &[&str]) {
     for (quorum, rows) in rows_by_quorum(table) {
-        let found = run_point(places, quorum, writes, more);
+        let found = run_point(locations, quorum, writes, more);
         for Expected { metric, value } in rows {
-            let what = format!("{places} {quorum:?} {metric}");
+            let what = format!("{locations} {quorum:?} {metric}");
             check(&what, &found, metric, value);
         }
 
@@ -325,9 +325,9 @@ fn large_random_quorums_intersect() {
 
     let mut all = 0;
     let mut stale = 0;
-    for judged in found.each(|tally| tally.all.op(OpKind::Read).judged) {
-        all += judged.reads;
-        stale += judged.stale;
+    for checked in found.each(|tally| tally.all.op(OpKind::Read).checked) {
+        all += checked.reads;
+        stale += checked.stale;
     }
     assert!(all > 390_000);
     assert!(stale <= 6, "{stale} of {all}");

@@ -24,16 +24,16 @@ fn failing() -> Scenarios {
 /// number of failures.
 fn assert_each_operation_ends(sample: &Sample) -> u64 {
     let trial = sample.trial();
-    let mut answers = 0;
+    let mut responses = 0;
     let mut failures = 0;
     for kind in OpKind::ALL {
         let tally = trial.namespaces[0].all.op(kind);
-        answers += tally.latency.count();
+        responses += tally.latency.count();
         failures += tally.failed.iter().sum::<u64>();
     }
 
     assert_eq!(
-        answers + failures,
+        responses + failures,
         sample.regular_operations(),
         "{failures} failed"
     );

@@ -198,14 +198,14 @@ fn a_larger_r_never_makes_reads_staler() {
 }
 
 pub(crate) fn stale_reads_of(trial: &Observations) -> u64 {
-    trial.namespaces[0].all.op(OpKind::Read).judged.stale
+    trial.namespaces[0].all.op(OpKind::Read).checked.stale
 }
 
 /// Asserts that a trial has the reads of `reference`, and that they are no staler by any measure.
 #[track_caller]
 pub(crate) fn assert_no_staler(trial: &Observations, reference: &Observations) {
-    let found = trial.namespaces[0].all.op(OpKind::Read).judged;
-    let most = reference.namespaces[0].all.op(OpKind::Read).judged;
+    let found = trial.namespaces[0].all.op(OpKind::Read).checked;
+    let most = reference.namespaces[0].all.op(OpKind::Read).checked;
 
     assert_eq!(found.reads, most.reads);
     assert!(
@@ -241,14 +241,14 @@ fn counts_add_up() {
 
 fn assert_verdicts_add_up(tally: &NamespaceTally) {
     let read = tally.all.op(OpKind::Read);
-    let judged = read.judged;
+    let checked = read.checked;
 
-    assert_eq!(judged.reads, read.latency.count());
-    assert_eq!(tally.all.causes.iter().sum::<u64>(), judged.stale);
-    assert_eq!(tally.all.behind_up_to(100), judged.reads);
-    assert_eq!(tally.all.behind_by(0), judged.reads - judged.stale);
-    assert_eq!(tally.overdue.count(), judged.stale);
-    assert_eq!(tally.overdue.sum(), judged.overdue);
+    assert_eq!(checked.reads, read.latency.count());
+    assert_eq!(tally.all.causes.iter().sum::<u64>(), checked.stale);
+    assert_eq!(tally.all.behind_up_to(100), checked.reads);
+    assert_eq!(tally.all.behind_by(0), checked.reads - checked.stale);
+    assert_eq!(tally.overdue.count(), checked.stale);
+    assert_eq!(tally.overdue.sum(), checked.overdue);
 }
 
 fn assert_locations_add_up(tally: &NamespaceTally) {
@@ -257,15 +257,15 @@ fn assert_locations_add_up(tally: &NamespaceTally) {
         let mut stale = 0;
         for location in tally.locations.iter().flatten() {
             answered += location.op(kind).latency.count();
-            stale += location.op(kind).judged.stale;
+            stale += location.op(kind).checked.stale;
         }
         assert_eq!(answered, tally.all.op(kind).latency.count());
-        assert_eq!(stale, tally.all.op(kind).judged.stale);
+        assert_eq!(stale, tally.all.op(kind).checked.stale);
     }
 }
 
 fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
-    let reads = tally.op(OpKind::Read).judged.reads + tally.op(OpKind::Update).judged.reads;
+    let reads = tally.op(OpKind::Read).checked.reads + tally.op(OpKind::Update).checked.reads;
     assert_eq!(tally.first.requests, reads, "each read meets a cache");
 
     let mut tiers = vec![("local", tally.first), ("edge", tally.later_edge)];
@@ -413,7 +413,7 @@ fn stale_times(sample: &Sample, name: &str) -> Vec<String> {
     let mut texts = Vec::new();
     for trial in sample.trials() {
         let tally = trial.namespaces[0].locations[position].as_ref();
-        let observed = tally.map(|tally| (&tally.stale_times, tally.op(OpKind::Read).judged));
+        let observed = tally.map(|tally| (&tally.stale_times, tally.op(OpKind::Read).checked));
         texts.push(format!("{observed:?}"));
     }
     texts

@@ -91,9 +91,9 @@ fn a_strict_quorum_is_never_stale_under_load() {
         .check(200, |sample| {
             let trial = sample.trial();
             for kind in OpKind::ALL {
-                let judged = trial.namespaces[0].all.op(kind).judged;
-                assert_eq!(judged.stale, 0);
-                reads += judged.reads;
+                let checked = trial.namespaces[0].all.op(kind).checked;
+                assert_eq!(checked.stale, 0);
+                reads += checked.reads;
             }
         });
     assert!(reads > 5_000, "{reads}");

@@ -106,16 +106,16 @@ fn read_backs_match_the_history() {
 #[test]
 fn steps_back_match_the_history() {
     let history = history();
-    let mut went_back = 0;
-    for (record, broken) in history.records.iter().zip(history.violations()) {
-        if record.measured && is_done(record) && broken.contains(Guarantee::MonotonicReads) {
-            went_back += 1;
+    let mut regressed = 0;
+    for (record, violated) in history.records.iter().zip(history.violations()) {
+        if record.measured && is_done(record) && violated.contains(Guarantee::MonotonicReads) {
+            regressed += 1;
         }
     }
     let counted: u64 = run(USERS)
-        .each(|tally| tally.all.sessions.reads.broken[Guarantee::MonotonicReads as usize])
+        .each(|tally| tally.all.sessions.reads.violated[Guarantee::MonotonicReads as usize])
         .sum();
-    assert_eq!(counted, went_back);
+    assert_eq!(counted, regressed);
 }
 
 /// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at

@@ -18,7 +18,7 @@ import { playClass } from "./scenes/class.js";
 import { playDraw } from "./scenes/draw.js";
 import { playEnd } from "./scenes/end.js";
 import { playKeep } from "./scenes/keep.js";
-import { playMend } from "./scenes/mend.js";
+import { playHeal } from "./scenes/heal.js";
 import { playRain } from "./scenes/rain.js";
 import { playWhy } from "./scenes/why.js";
 import { playYou } from "./scenes/you.js";
@@ -52,7 +52,7 @@ const SCENES = {
     lessons: ["05-what-a-ttl-costs", "06-which-ttl"],
   },
   cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
-  mend: { title: "Repair the cable", view: "map", play: playMend, lessons: ["11-partition"] },
+  heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["11-partition"] },
   you: { title: "What you have built", view: "field", play: playYou, lessons: CACHE_LESSONS },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };

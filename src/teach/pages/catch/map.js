@@ -10,7 +10,7 @@ import { arcPoints, clamp, pathThrough, pointAlong } from "./geometry.js";
 import { glide, isMotionWanted } from "./motion.js";
 import { projection } from "./projection.js";
 import { glyph } from "./stage.js";
-import { CACHES, MINUTE, PARIS, PLACES, answerAt, cityName, secondsLeft } from "./trial.js";
+import { CACHES, MINUTE, PARIS, LOCATIONS, answerAt, cityName, secondsLeft } from "./trial.js";
 
 const LAND_RINGS = landRings();
 
@@ -43,7 +43,7 @@ export const map = {
 };
 
 export function buildMap() {
-  for (const city of Object.keys(PLACES)) {
+  for (const city of Object.keys(LOCATIONS)) {
     const name = city === PARIS ? "You" : cityName(city);
     map.cities[city] = h(
       "button",
@@ -72,14 +72,14 @@ export function layOutMap() {
   }
   byId("land").setAttribute("d", land);
 
-  for (const [city, { longitude, latitude }] of Object.entries(PLACES)) {
+  for (const [city, { longitude, latitude }] of Object.entries(LOCATIONS)) {
     map.at[city] = toPixels(longitude, latitude);
     place(map.cities[city], map.at[city]);
     keepNameOnScreen(city, width);
   }
 
   for (const [city, cable] of Object.entries(map.cables)) {
-    cable.points = arcPoints(map.at[PARIS], map.at[city], PLACES[city].bend, CABLE_POINTS);
+    cable.points = arcPoints(map.at[PARIS], map.at[city], LOCATIONS[city].bend, CABLE_POINTS);
     cable.path.setAttribute("d", pathThrough(cable.points));
   }
   showCut(map.cut);
@@ -153,7 +153,7 @@ export function cutPoint(city) {
   return pointAlong(map.cables[city].points, CUT_PART);
 }
 
-/** Shows the cable of a city as cut; null mends it. */
+/** Shows the cable of a city as cut; null heals it. */
 export function showCut(cutCity) {
   map.cut = cutCity;
   for (const city of CACHES) map.cables[city].path.classList.toggle("cut", city === cutCity);

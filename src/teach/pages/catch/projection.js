@@ -1,7 +1,7 @@
 // From longitude and latitude to pixels, so that all cities fit into the stage.
 
 import { equalEarth } from "../common/globe.js";
-import { PLACES } from "./trial.js";
+import { LOCATIONS } from "./trial.js";
 
 /** A stage with a lower ratio of width to height is upright. */
 const UPRIGHT_RATIO = 1.25;
@@ -9,8 +9,8 @@ const UPRIGHT_RATIO = 1.25;
 /** A function from longitude and latitude to a point in a stage of this size. */
 export function projection(width, height) {
   const { project, marginX, marginY, middle } = mapStyle(width, height);
-  const [west] = project(PLACES.SFO.longitude, PLACES.SFO.latitude);
-  const [east] = project(PLACES.SYD.longitude, -20);
+  const [west] = project(LOCATIONS.SFO.longitude, LOCATIONS.SFO.latitude);
+  const [east] = project(LOCATIONS.SYD.longitude, -20);
   const [, south] = project(0, -35);
   const [, north] = project(0, 52);
 

@@ -10,7 +10,7 @@ export const player = {
   drawing: null,
   /** The drawing in the link that the player has followed. */
   friend: null,
-  /** `{ city, policy }` of the latest cut, which the scene `mend` continues. */
+  /** `{ city, policy }` of the latest cut, which the scene `heal` continues. */
   outage: null,
   usesKeys: false,
 };

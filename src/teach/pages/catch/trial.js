@@ -16,7 +16,7 @@ export const PARIS = "CDG";
 export const TOKYO = "NRT";
 
 /** `bend` curves the city's cable around other cities: a part of its length, clockwise. */
-export const PLACES = {
+export const LOCATIONS = {
   CDG: { name: "Paris", longitude: 2.35, latitude: 48.9 },
   JFK: { name: "New York", longitude: -74, latitude: 40.7, bend: 0.04 },
   SFO: { name: "San Francisco", longitude: -122.4, latitude: 37.8, bend: -0.47 },
@@ -30,10 +30,10 @@ export const PLACES = {
 };
 
 /** The cities with a cache. Each asks Paris directly, so a city also names its cable. */
-export const CACHES = Object.keys(PLACES).filter((city) => city !== PARIS);
+export const CACHES = Object.keys(LOCATIONS).filter((city) => city !== PARIS);
 
 export function cityName(city) {
-  return PLACES[city].name;
+  return LOCATIONS[city].name;
 }
 
 /** The times of the reads of a city in the trial. */

@@ -32,14 +32,14 @@ export function landRings() {
   return tenths.map((ring) => ring.map(([x, y]) => [x / 10, y / 10]));
 }
 
-/** The point of a place on the unit sphere. */
+/** The point of a location on the unit sphere. */
 function sphereVector({ lon, lat }) {
   const radius = Math.cos(lat * DEGREE);
   return [radius * Math.cos(lon * DEGREE), radius * Math.sin(lon * DEGREE), Math.sin(lat * DEGREE)];
 }
 
 /**
- * The great circle between two places as [longitude, latitude], in pieces that end at the edge of
+ * The great circle between two locations as [longitude, latitude], in pieces that end at the edge of
  * the map.
  */
 export function greatCircle(from, to) {

@@ -32,11 +32,11 @@ function colored(line) {
   return [...parts, line.slice(end)];
 }
 
-/** A text in which the places of errors are marked, each up to the end of its first line. */
-function marked(text, places) {
+/** A text in which the spans of errors are marked, each up to the end of its first line. */
+function marked(text, spans) {
   const parts = [];
   let end = 0;
-  for (const [from, to] of places) {
+  for (const [from, to] of spans) {
     if (from < end) continue;
 
     const [piece] = text.slice(from, Math.max(to, from + 1)).split("\n");
@@ -90,8 +90,8 @@ export class Editor {
 
   draw(errors) {
     const { text } = this;
-    const places = errors.map((error) => error.place).filter(Boolean);
-    const wrongLines = new Set(places.map(([from]) => lineNumberAt(text, from)));
+    const spans = errors.map((error) => error.span).filter(Boolean);
+    const wrongLines = new Set(spans.map(([from]) => lineNumberAt(text, from)));
 
     // Each line is a block, so that its number stays beside it when long lines wrap.
     const lines = document.createDocumentFragment();
@@ -101,7 +101,7 @@ export class Editor {
     }
 
     this.colors.replaceChildren(lines);
-    this.marks.replaceChildren(...marked(text, places));
+    this.marks.replaceChildren(...marked(text, spans));
   }
 
   /** The element that shows the line of a position. */
@@ -109,7 +109,7 @@ export class Editor {
     return this.colors.children[lineNumberAt(this.text, position) - 1];
   }
 
-  /** Selects a place and scrolls to it. */
+  /** Selects a span and scrolls to it. */
   select([from, to]) {
     this.field.focus({ preventScroll: true });
     this.field.setSelectionRange(from, to);
@@ -117,13 +117,13 @@ export class Editor {
   }
 }
 
-/** The items of the list of errors. The link to a line of the text calls `goTo(place)`. */
+/** The items of the list of errors. The link to a line of the text calls `goTo(span)`. */
 export function errorList(errors, text, goTo) {
-  return errors.map(({ message, label = "", help = [], place = null }) => {
+  return errors.map(({ message, label = "", help = [], span = null }) => {
     const item = h("li");
-    if (place) {
-      const link = { type: "button", class: "as-link", onclick: () => goTo(place) };
-      item.append(h("button", link, `Line ${lineNumberAt(text, place[0])}`), ": ");
+    if (span) {
+      const link = { type: "button", class: "as-link", onclick: () => goTo(span) };
+      item.append(h("button", link, `Line ${lineNumberAt(text, span[0])}`), ": ");
     }
 
     item.append(message);

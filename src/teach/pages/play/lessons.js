@@ -120,7 +120,7 @@ export class Lessons {
     this.host.replaceChildren(
       this.story(),
       lessonPart("question", h("h2", {}, lesson.question.trim()), this.form()),
-      lessonPart("result", this.figure(), this.feedback),
+      lessonPart("result", this.resultLine(), this.feedback),
       lessonPart("finding", finding, chart),
       ...(lesson.moments ? [lessonPart("world", this.playback)] : []),
       task.element,
@@ -130,16 +130,16 @@ export class Lessons {
 
   story() {
     const { title, minutes, story } = this.lesson;
-    const place = `Lesson ${this.number} of ${this.lessons.length} · about ${minutes} minutes`;
-    const heading = [h("p", { class: "fine" }, place), h("h1", {}, title)];
+    const progress = `Lesson ${this.number} of ${this.lessons.length} · about ${minutes} minutes`;
+    const heading = [h("p", { class: "fine" }, progress), h("h1", {}, title)];
     return lessonPart("story", heading, paragraphs(story));
   }
 
   form() {
-    const { prediction, figure } = this.lesson;
+    const { prediction, result } = this.lesson;
     const fields = prediction.choice
       ? prediction.choice.map(predictionOption)
-      : predictionField(figure.unit);
+      : predictionField(result.unit);
 
     const onsubmit = (event) => {
       event.preventDefault();
@@ -149,13 +149,13 @@ export class Lessons {
     return h("form", { id: "prediction", onsubmit }, fields, button);
   }
 
-  /** The one figure of the lesson, as the start of a sentence. A yes or a no comes before it. */
-  figure() {
-    const { value, unit, label, yes_or_no } = this.lesson.figure;
+  /** The one result of the lesson, as the start of a sentence. A yes or a no comes before it. */
+  resultLine() {
+    const { value, unit, label, yes_or_no } = this.lesson.result;
     const text = withUnbrokenUnits(unit === "%" ? `${value}%` : `${value} ${unit}`.trim());
     const answer = h("b", {}, yes_or_no ?? text);
     const rest = yes_or_no ? `${text} ${label}` : label;
-    return h("p", { id: "figure", tabindex: -1 }, answer, " ", rest);
+    return h("p", { id: "lesson-result", tabindex: -1 }, answer, " ", rest);
   }
 
   summary() {
@@ -198,7 +198,7 @@ export class Lessons {
 
     this.reveal();
     // The form has gone, and the focus with it.
-    byId("figure").focus();
+    byId("lesson-result").focus();
   }
 
   /** Replays the events of the lesson with the settings in `text`. Fixes would solve the task. */

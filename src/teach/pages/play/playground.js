@@ -142,9 +142,9 @@ export class Playground {
 
   /** Shows errors in place of the summary, and marks them in the text. An empty list clears them. */
   showErrors(errors) {
-    const goTo = (place) => {
+    const goTo = (span) => {
       this.panels.choose("text");
-      this.editor.select(place);
+      this.editor.select(span);
     };
     this.editor.draw(errors);
     byId("errors").replaceChildren(...errorList(errors, this.editor.text, goTo));

@@ -22,10 +22,10 @@ export const STORE_SHAPES = {
 /** Messages keep this distance from the upper edge of the map. */
 const MAP_EDGE = 10;
 /** With more locations, stores are drawn as small dots without versions. */
-const MOST_LARGE_PLACES = 40;
-/** Up to this many places leave room for a name between them. */
-const MOST_SPACIOUS_PLACES = 8;
-/** On a small map, places may never all fit. */
+const MOST_LARGE_PINS = 40;
+/** Up to this many pins leave room for a name between them. */
+const MOST_SPACIOUS_PINS = 8;
+/** On a small map, pins may never all fit. */
 const MOST_SEPARATION_ROUNDS = 200;
 
 /** The text size at which a version fits into a shape. */
@@ -34,7 +34,7 @@ export function fittedSize(version, radius) {
 }
 
 /**
- * Moves two places apart by the shortest way, in their true order. Returns whether they overlapped.
+ * Moves two pins apart by the shortest way, in their true order. Returns whether they overlapped.
  */
 function pushApart(a, b, height) {
   const overlapX = a.reach + b.reach + 4 - Math.abs(b.x - a.x);
@@ -49,7 +49,7 @@ function pushApart(a, b, height) {
   return true;
 }
 
-/** An arc between two places that stays on the map. */
+/** An arc between two pins that stays on the map. */
 function arcBetween(a, b) {
   const room = (a.y + b.y) / 2 - MAP_EDGE;
   const rise = Math.max(Math.min(Math.hypot(b.x - a.x, b.y - a.y) * 0.2, room), 0);
@@ -70,7 +70,7 @@ function bentWay(way, a, b) {
   const bend = Math.min(Math.hypot(endX - startX, endY - startY) * 0.07, 14);
 
   return way.map(([x, y], index) => {
-    // The ends follow places that were moved apart.
+    // The ends follow pins that were moved apart.
     const share = index / (way.length - 1);
     const movedX = x + (a.x - startX) * (1 - share) + (b.x - endX) * share;
     const movedY = y + (a.y - startY) * (1 - share) + (b.y - endY) * share;
@@ -102,7 +102,7 @@ export class LiveMap extends WorldMap {
   onDrawn = null;
 
   constructor(host, replay, actions) {
-    super(host, replay.places, {
+    super(host, replay.pins, {
       label: "Map of the replicas and caches, with the versions that they hold",
       ...actions,
     });
@@ -110,7 +110,7 @@ export class LiveMap extends WorldMap {
     this.draw();
   }
 
-  /** On narrow screens, the sea gets more room, for notes and for places that are moved apart. */
+  /** On narrow screens, the sea gets more room, for notes and for pins that are moved apart. */
   projection() {
     const project = super.projection();
     const added = Math.max(Math.round(Math.min(this.width * 0.72, 330)) - this.ground, 0);
@@ -129,7 +129,7 @@ export class LiveMap extends WorldMap {
 
     this.layers.flights = s("g", { class: "flights", "aria-hidden": "true" });
     this.layers.notes = s("g", { class: "notes", "aria-hidden": "true" });
-    this.layers.places.before(this.layers.flights);
+    this.layers.pins.before(this.layers.flights);
     this.svg.append(this.layers.notes);
 
     this.flightPaths = new Map();
@@ -137,52 +137,52 @@ export class LiveMap extends WorldMap {
   }
 
   /**
-   * Places must not overlap, so they are moved apart. Lines connect them with their true positions.
+   * Pins must not overlap, so they are moved apart. Lines connect them with their true positions.
    */
   locate(project) {
     super.locate(project);
 
-    const withStores = this.places.filter((place) => place.groups.length > 0);
-    const isCrowded = withStores.length > MOST_LARGE_PLACES;
+    const withStores = this.pins.filter((pin) => pin.groups.length > 0);
+    const isCrowded = withStores.length > MOST_LARGE_PINS;
     if (isCrowded) this.radius = 4;
     else this.radius = this.width < NARROW_WIDTH ? 8 : 11;
 
-    for (const place of this.places) {
-      place.truePosition = { x: place.x, y: place.y };
-      // Half the width of the place.
-      place.reach = place.groups.length === 0 ? 3 : place.groups.length * (this.radius + 3);
+    for (const pin of this.pins) {
+      pin.truePosition = { x: pin.x, y: pin.y };
+      // Half the width of the pin.
+      pin.reach = pin.groups.length === 0 ? 3 : pin.groups.length * (this.radius + 3);
     }
     if (!isCrowded) this.separate();
   }
 
   separate() {
-    const height = this.radius * 2 + (this.places.length <= MOST_SPACIOUS_PLACES ? 26 : 10);
+    const height = this.radius * 2 + (this.pins.length <= MOST_SPACIOUS_PINS ? 26 : 10);
     for (let round = 0; round < MOST_SEPARATION_ROUNDS; round += 1) {
       let hasMoved = false;
-      for (const [index, a] of this.places.entries()) {
-        for (const b of this.places.slice(index + 1)) {
+      for (const [index, a] of this.pins.entries()) {
+        for (const b of this.pins.slice(index + 1)) {
           if (pushApart(a, b, height)) hasMoved = true;
         }
       }
 
-      for (const place of this.places) {
-        place.x = clamp(place.x, place.reach + 3, this.width - place.reach - 3);
-        place.y = clamp(place.y, height / 2 + 2, this.height - height / 2 - 2);
+      for (const pin of this.pins) {
+        pin.x = clamp(pin.x, pin.reach + 3, this.width - pin.reach - 3);
+        pin.y = clamp(pin.y, height / 2 + 2, this.height - height / 2 - 2);
       }
       if (!hasMoved) return;
     }
   }
 
-  placeOf(location) {
-    return this.places.find((place) => place.index === location);
+  pinOf(location) {
+    return this.pins.find((pin) => pin.index === location);
   }
 
-  namesOf(place) {
-    return [place.city, place.name];
+  namesOf(pin) {
+    return [pin.city, pin.name];
   }
 
-  paint(place) {
-    return { r: place.reach, rise: Math.min(place.reach, this.radius + 3), look: "stores" };
+  paint(pin) {
+    return { r: pin.reach, rise: Math.min(pin.reach, this.radius + 3), look: "stores" };
   }
 
   /** The clock lies on wide maps, and above narrow ones (world.css). */
@@ -190,29 +190,29 @@ export class LiveMap extends WorldMap {
     return this.width < 704 ? [] : [{ x: 0, y: 0, w: 250, h: 60 }];
   }
 
-  /** The element of a place, with one shape for each of its groups of stores. */
+  /** The element of a pin, with one shape for each of its groups of stores. */
   dot(painted) {
-    const { place } = painted;
-    const element = super.dot({ ...painted, label: this.describe(place) });
+    const { pin } = painted;
+    const element = super.dot({ ...painted, label: this.describe(pin) });
     const target = element.querySelector(".target");
     element.replaceChildren();
 
-    const dx = place.truePosition.x - place.x;
-    const dy = place.truePosition.y - place.y;
+    const dx = pin.truePosition.x - pin.x;
+    const dy = pin.truePosition.y - pin.y;
     if (Math.hypot(dx, dy) > this.radius) {
       element.append(s("path", { class: "tether", d: `M0 0L${dx} ${dy}` }));
     }
 
-    if (place.groups.length === 0) element.append(s("circle", { class: "client", r: 2.5 }));
-    place.fault = s("circle", { class: "fault", r: place.reach + 4 });
-    element.append(place.fault);
+    if (pin.groups.length === 0) element.append(s("circle", { class: "client", r: 2.5 }));
+    pin.fault = s("circle", { class: "fault", r: pin.reach + 4 });
+    element.append(pin.fault);
 
-    place.shapes = place.groups.map((group, index) => {
-      const x = (index - (place.groups.length - 1) / 2) * (2 * this.radius + 5);
+    pin.shapes = pin.groups.map((group, index) => {
+      const x = (index - (pin.groups.length - 1) / 2) * (2 * this.radius + 5);
       return this.storeShape(element, group, x);
     });
     element.append(target);
-    place.element = element;
+    pin.element = element;
     return element;
   }
 
@@ -235,10 +235,10 @@ export class LiveMap extends WorldMap {
     this.time = t;
 
     const faulty = new Set(this.replay.activeFaults(t).flatMap((fault) => fault.locations));
-    for (const place of this.places) {
-      place.fault?.setAttribute("class", faulty.has(place.index) ? "fault active" : "fault");
-      for (const store of place.shapes ?? []) this.showStore(store, t);
-      place.element?.setAttribute("aria-label", this.describe(place));
+    for (const pin of this.pins) {
+      pin.fault?.setAttribute("class", faulty.has(pin.index) ? "fault active" : "fault");
+      for (const store of pin.shapes ?? []) this.showStore(store, t);
+      pin.element?.setAttribute("aria-label", this.describe(pin));
     }
   }
 
@@ -257,27 +257,27 @@ export class LiveMap extends WorldMap {
     store.text.setAttribute("font-size", fittedSize(name, this.radius));
   }
 
-  /** What the stores of a place hold, in words. */
-  describe(place) {
-    if (place.groups.length === 0) return `${place.city}; clients only`;
+  /** What the stores of a pin hold, in words. */
+  describe(pin) {
+    if (pin.groups.length === 0) return `${pin.city}; clients only`;
 
     const t = this.time ?? this.replay.from;
-    const parts = place.groups.map((group) => heldText(group, this.replay.held(group, t)));
-    return [place.city, ...parts].join("; ");
+    const parts = pin.groups.map((group) => heldText(group, this.replay.held(group, t)));
+    return [pin.city, ...parts].join("; ");
   }
 
   /** The points of the way from one location to another; null if the map lacks one of them. */
   flightPath(from, to) {
     const name = `${from} ${to}`;
     if (!this.flightPaths.has(name)) {
-      const a = this.placeOf(from);
-      const b = this.placeOf(to);
+      const a = this.pinOf(from);
+      const b = this.pinOf(to);
       this.flightPaths.set(name, a && b ? bentWay(this.way(a, b), a, b) : null);
     }
     return this.flightPaths.get(name);
   }
 
-  /** The great circle between two places, unless it leaves the map near a pole. */
+  /** The great circle between two pins, unless it leaves the map near a pole. */
   way(a, b) {
     if (a.lat === null || b.lat === null) return arcBetween(a, b);
 

@@ -26,10 +26,10 @@ function rangeWithMargin(degrees, { leastSpan, limit }) {
   return [Math.max(low - margin, -limit), Math.min(high + margin, limit)];
 }
 
-/** The projected bounds of a region that has these places, and at least a part of a continent. */
-function boundsAround(places) {
-  const longitudes = places.map((place) => place.lon);
-  const latitudes = places.map((place) => place.lat);
+/** The projected bounds of a region that has these pins, and at least a part of a continent. */
+function boundsAround(pins) {
+  const longitudes = pins.map((pin) => pin.lon);
+  const latitudes = pins.map((pin) => pin.lat);
   const [west, east] = rangeWithMargin(longitudes, { leastSpan: 50, limit: 180 });
   const [south, north] = rangeWithMargin(latitudes, { leastSpan: 24, limit: 80 });
 
@@ -56,20 +56,20 @@ function landPath(project) {
   return rings.join("");
 }
 
-/** How far a place is in a direction. Distance across it counts more; Infinity if it is behind. */
-function distanceToward(direction, from, place) {
-  const x = place.x - from.x;
-  const y = place.y - from.y;
+/** How far a pin is in a direction. Distance across it counts more; Infinity if it is behind. */
+function distanceToward(direction, from, pin) {
+  const x = pin.x - from.x;
+  const y = pin.y - from.y;
   const along = x * direction.x + y * direction.y;
   const across = Math.abs(x * direction.y) + Math.abs(y * direction.x);
   return along > 0.5 ? along + 2.5 * across : Infinity;
 }
 
 /**
- * A subclass draws the places. It defines:
+ * A subclass draws the pins. It defines:
  *
- * - `paint(place)`: half the width `r` and half the height `rise` of a place, and its class `look`;
- * - `namesOf(place)`: its names, the preferred one first;
+ * - `paint(pin)`: half the width `r` and half the height `rise` of a pin, and its class `look`;
+ * - `namesOf(pin)`: its names, the preferred one first;
  * - `covered()`: the boxes in which no name may stand.
  */
 export class WorldMap {
@@ -77,21 +77,21 @@ export class WorldMap {
   width = 0;
   height = 0;
   ground = 0;
-  /** The boxes of places and names. */
+  /** The boxes of pins and names. */
   taken = [];
 
   /**
    * Calls `choose(name)` on a click or Enter, and `look(name or null)` when the pointer or the
    * focus moves.
    */
-  constructor(host, places, { label, choose, look }) {
-    this.places = places;
+  constructor(host, pins, { label, choose, look }) {
+    this.pins = pins;
     this.choose = choose;
     this.look = look;
-    this.located = places.filter((place) => place.lat !== null);
-    this.unlocated = places.filter((place) => place.lat === null);
-    /** The name of the one place that Tab reaches. */
-    this.cursor = places[0]?.name ?? null;
+    this.located = pins.filter((pin) => pin.lat !== null);
+    this.unlocated = pins.filter((pin) => pin.lat === null);
+    /** The name of the one pin that Tab reaches. */
+    this.cursor = pins[0]?.name ?? null;
 
     this.svg = s("svg", { class: "map", role: "group", "aria-label": label });
     this.svg.addEventListener("keydown", (event) => this.key(event));
@@ -103,11 +103,11 @@ export class WorldMap {
     });
   }
 
-  /** @abstract @returns {any} The drawing of a place. */
-  paint(_place) {}
+  /** @abstract @returns {any} The drawing of a pin. */
+  paint(_pin) {}
 
-  /** @abstract @returns {any} The names that a place can be labeled with, the best first. */
-  namesOf(_place) {}
+  /** @abstract @returns {any} The names that a pin can be labeled with, the best first. */
+  namesOf(_pin) {}
 
   /** The boxes that labels must keep clear of. */
   covered() {
@@ -131,9 +131,9 @@ export class WorldMap {
     };
   }
 
-  /** Gives each place its `x` and `y`. */
+  /** Gives each pin its `x` and `y`. */
   locate(project) {
-    for (const place of this.located) [place.x, place.y] = project(place.lon, place.lat);
+    for (const pin of this.located) [pin.x, pin.y] = project(pin.lon, pin.lat);
 
     this.height = this.ground;
     if (this.located.length === 0) this.locateOnEllipse();
@@ -145,19 +145,19 @@ export class WorldMap {
     const pitch = count > 40 ? 30 : 90;
     const inRow = Math.max(Math.min(Math.floor(this.width / pitch), count), 1);
 
-    for (const [at, place] of this.unlocated.entries()) {
-      place.x = (((at % inRow) + 0.5) / inRow) * this.width;
-      place.y = this.ground + 34 + Math.floor(at / inRow) * ROW_PITCH;
+    for (const [at, pin] of this.unlocated.entries()) {
+      pin.x = (((at % inRow) + 0.5) / inRow) * this.width;
+      pin.y = this.ground + 34 + Math.floor(at / inRow) * ROW_PITCH;
     }
     this.height += Math.ceil(count / inRow) * ROW_PITCH + 18;
   }
 
   locateOnEllipse() {
     const radius = Math.min(this.width, this.height) / 2 - 40;
-    for (const [at, place] of this.unlocated.entries()) {
+    for (const [at, pin] of this.unlocated.entries()) {
       const angle = (at / this.unlocated.length) * 2 * Math.PI - Math.PI;
-      place.x = this.width / 2 + radius * 1.6 * Math.cos(angle);
-      place.y = this.height / 2 + radius * Math.sin(angle);
+      pin.x = this.width / 2 + radius * 1.6 * Math.cos(angle);
+      pin.y = this.height / 2 + radius * Math.sin(angle);
     }
   }
 
@@ -176,51 +176,51 @@ export class WorldMap {
       this.svg.append(s("path", { class: "divider", d: `M0 ${ground + 6}H${width}` }));
     }
 
-    this.layers = { places: s("g"), labels: s("g", { class: "names", "aria-hidden": "true" }) };
-    this.svg.append(this.layers.places, this.layers.labels);
-    this.drawPlaces();
+    this.layers = { pins: s("g"), labels: s("g", { class: "names", "aria-hidden": "true" }) };
+    this.svg.append(this.layers.pins, this.layers.labels);
+    this.drawPins();
   }
 
-  /** Draws large places first, so that small ones are on top; those with a role come last. */
-  drawPlaces() {
-    const painted = this.places.map((place) => ({ place, ...this.paint(place) }));
-    painted.sort((a, b) => a.place.roles.length - b.place.roles.length || b.r - a.r);
+  /** Draws large pins first, so that small ones are on top; those with a role come last. */
+  drawPins() {
+    const painted = this.pins.map((pin) => ({ pin, ...this.paint(pin) }));
+    painted.sort((a, b) => a.pin.roles.length - b.pin.roles.length || b.r - a.r);
 
-    this.layers.places.replaceChildren(...painted.map((one) => this.dot(one)));
+    this.layers.pins.replaceChildren(...painted.map((one) => this.dot(one)));
     this.drawNames(painted);
   }
 
-  /** The element of a place, with only the area that reacts to the pointer. */
-  dot({ place, r, look, label }) {
+  /** The element of a pin, with only the area that reacts to the pointer. */
+  dot({ pin, r, look, label }) {
     const attributes = {
-      class: `place ${look}`,
-      "data-location": place.name,
+      class: `pin ${look}`,
+      "data-location": pin.name,
       role: "button",
-      tabindex: place.name === this.cursor ? 0 : -1,
+      tabindex: pin.name === this.cursor ? 0 : -1,
       "aria-label": label,
-      transform: translation(place.x, place.y),
-      onpointerenter: () => this.look(place.name),
+      transform: translation(pin.x, pin.y),
+      onpointerenter: () => this.look(pin.name),
       onpointerleave: () => this.look(null),
       onfocus: () => {
-        this.cursor = place.name;
-        this.look(place.name);
+        this.cursor = pin.name;
+        this.look(pin.name);
       },
       onblur: () => this.look(null),
-      onclick: () => this.choose(place.name),
+      onclick: () => this.choose(pin.name),
     };
     return s("g", attributes, s("circle", { class: "target", r: Math.max(r + 2, 9) }));
   }
 
-  /** Draws the names that fit. Places with a role come first, then the largest. */
+  /** Draws the names that fit. Pins with a role come first, then the largest. */
   drawNames(painted) {
     this.taken = this.covered();
-    for (const { place, r, rise } of painted) {
-      this.taken.push({ x: place.x - r, y: place.y - rise, w: 2 * r, h: 2 * rise });
+    for (const { pin, r, rise } of painted) {
+      this.taken.push({ x: pin.x - r, y: pin.y - rise, w: 2 * r, h: 2 * rise });
     }
 
-    const priority = ({ place, r }) => (place.roles.length > 0 ? 100 : 0) + r;
+    const priority = ({ pin, r }) => (pin.roles.length > 0 ? 100 : 0) + r;
     for (const one of painted.toSorted((a, b) => priority(b) - priority(a))) {
-      const spots = this.namesOf(one.place).flatMap((name) => spotsAround(one, cut(name, 24)));
+      const spots = this.namesOf(one.pin).flatMap((name) => spotsAround(one, cut(name, 24)));
       const spot = spots.find((candidate) => this.isFree(candidate));
       if (!spot) continue;
 
@@ -241,7 +241,7 @@ export class WorldMap {
   }
 
   element(name) {
-    return [...this.layers.places.children].find((child) => child.dataset.location === name);
+    return [...this.layers.pins.children].find((child) => child.dataset.location === name);
   }
 
   key(event) {
@@ -253,34 +253,34 @@ export class WorldMap {
     event.preventDefault();
   }
 
-  /** Moves the focus to the nearest place in a direction, if there is one. */
+  /** Moves the focus to the nearest pin in a direction, if there is one. */
   moveCursor(direction) {
-    const here = this.places.find((place) => place.name === this.cursor);
-    const distances = this.places.map((place) => distanceToward(direction, here, place));
+    const here = this.pins.find((pin) => pin.name === this.cursor);
+    const distances = this.pins.map((pin) => distanceToward(direction, here, pin));
     const least = Math.min(...distances);
     if (least === Infinity) return;
 
     this.element(this.cursor).setAttribute("tabindex", -1);
-    this.cursor = this.places[distances.indexOf(least)].name;
+    this.cursor = this.pins[distances.indexOf(least)].name;
     this.element(this.cursor).setAttribute("tabindex", 0);
     this.element(this.cursor).focus();
   }
 }
 
-/** Where the name of a painted place may start, the best first: right, left, above and below. */
-function spotsAround({ place, r, rise }, text) {
+/** Where the name of a painted pin may start, the best first: right, left, above and below. */
+function spotsAround({ pin, r, rise }, text) {
   const width = textWidth(text, NAME_SIZE);
-  // The rings of faults and notes lie between a place and its name.
+  // The rings of faults and notes lie between a pin and its name.
   const reach = r + 8;
   const gap = rise + 8;
 
   const starts = [
-    { x: place.x + reach, y: place.y + 4 },
-    { x: place.x - reach - width, y: place.y + 4 },
+    { x: pin.x + reach, y: pin.y + 4 },
+    { x: pin.x - reach - width, y: pin.y + 4 },
   ];
   for (const shift of [width / 2, reach, width - reach, 0, width]) {
-    starts.push({ x: place.x - shift, y: place.y - gap });
-    starts.push({ x: place.x - shift, y: place.y + gap + 7 });
+    starts.push({ x: pin.x - shift, y: pin.y - gap });
+    starts.push({ x: pin.x - shift, y: pin.y + gap + 7 });
   }
   return starts.map((start) => ({ ...start, text, width }));
 }

@@ -1,4 +1,4 @@
-// Notes near the places where clients read and write, such as "reads old v3".
+// Notes near the pins where clients read and write, such as "reads old v3".
 
 import { s, textWidth } from "../common/dom.js";
 import { NARROW_WIDTH, clamp, translation } from "./drawing.js";
@@ -37,17 +37,17 @@ function centerOf(box) {
   return { x: box.x + box.w / 2, y: box.y + box.h / 2 };
 }
 
-/** The boxes on the map in which the notes of a place may stand. */
-function noteBoxes(map, place) {
+/** The boxes on the map in which the notes of a pin may stand. */
+function noteBoxes(map, pin) {
   const { w, h } = NOTE_SIZE;
   const rise = map.radius + 18;
-  const stepX = (place.reach + w / 2 + 2) / 2;
+  const stepX = (pin.reach + w / 2 + 2) / 2;
 
   const boxes = [];
   for (const dy of [-rise, rise, 0, -rise - 18, rise + 18, -rise - 36]) {
     for (const steps of [0, 1, -1, 2, -2]) {
-      const x = clamp(place.x + steps * stepX - w / 2, 0, map.width - w);
-      const y = clamp(place.y + dy - h / 2, 0, map.height - h);
+      const x = clamp(pin.x + steps * stepX - w / 2, 0, map.width - w);
+      const y = clamp(pin.y + dy - h / 2, 0, map.height - h);
       boxes.push({ x, y, w, h });
     }
   }
@@ -55,30 +55,30 @@ function noteBoxes(map, place) {
 }
 
 /**
- * A box near a place. It should not cover names, stores or the clock. Other notes matter less,
+ * A box near a pin. It should not cover names, stores or the clock. Other notes matter less,
  * because they are seldom shown at the same time.
  */
-function bestNoteBox(map, place, otherNotes) {
+function bestNoteBox(map, pin, otherNotes) {
   let best = null;
-  for (const box of noteBoxes(map, place)) {
+  for (const box of noteBoxes(map, pin)) {
     const center = centerOf(box);
-    const distance = Math.hypot(center.x - place.x, center.y - place.y);
+    const distance = Math.hypot(center.x - pin.x, center.y - pin.y);
     const cost = 10 * coveredArea(box, map.taken) + coveredArea(box, otherNotes) / 5 + distance;
     if (!best || cost < best.cost) best = { box, cost };
   }
   return best.box;
 }
 
-/** The center of the notes of each place. The places with most stale reads choose first. */
+/** The center of the notes of each pin. The pins with most stale reads choose first. */
 function noteCenters(map, replay) {
-  const staleReads = (place) => countAt(replay.stale, place.index);
+  const staleReads = (pin) => countAt(replay.stale, pin.index);
 
   const centers = new Map();
   const reserved = [];
-  for (const place of map.places.toSorted((a, b) => staleReads(b) - staleReads(a))) {
-    const box = bestNoteBox(map, place, reserved);
-    if (staleReads(place) > 0) reserved.push(box);
-    centers.set(place, centerOf(box));
+  for (const pin of map.pins.toSorted((a, b) => staleReads(b) - staleReads(a))) {
+    const box = bestNoteBox(map, pin, reserved);
+    if (staleReads(pin) > 0) reserved.push(box);
+    centers.set(pin, centerOf(box));
   }
   return centers;
 }
@@ -140,12 +140,12 @@ export class Notes {
 
   draw(moment) {
     const { operation, look } = moment;
-    const place = this.map.placeOf(operation.location);
+    const pin = this.map.pinOf(operation.location);
     const text = noteText(moment);
     const width = textWidth(text, 12, true) + 16;
 
     this.centers ??= noteCenters(this.map, this.replay);
-    const center = this.centers.get(place);
+    const center = this.centers.get(pin);
     const x = clamp(center.x, width / 2 + 3, this.map.width - width / 2 - 3);
 
     const frame = s("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 });
@@ -153,19 +153,19 @@ export class Notes {
     const label = s("g", { class: "label", transform: translation(x, center.y) }, frame, words);
     if (look === "stale") label.addEventListener("click", () => this.choose(operation));
 
-    const ripple = s("circle", { class: "ripple", cx: place.x, cy: place.y, r: 0 });
-    const root = s("g", { class: `note ${look}` }, ripple, this.stem(place, x, center.y), label);
+    const ripple = s("circle", { class: "ripple", cx: pin.x, cy: pin.y, r: 0 });
+    const root = s("g", { class: `note ${look}` }, ripple, this.stem(pin, x, center.y), label);
     this.map.layers.notes.append(root);
-    return { root, ripple, moment, reach: place.reach };
+    return { root, ripple, moment, reach: pin.reach };
   }
 
-  /** The line from the edge of a place to its note; null if the note lies on the place. */
-  stem(place, x, y) {
-    const hiddenShare = (this.map.radius + 3) / Math.hypot(x - place.x, y - place.y);
+  /** The line from the edge of a pin to its note; null if the note lies on the pin. */
+  stem(pin, x, y) {
+    const hiddenShare = (this.map.radius + 3) / Math.hypot(x - pin.x, y - pin.y);
     if (hiddenShare >= 1) return null;
 
-    const fromX = place.x + (x - place.x) * hiddenShare;
-    const fromY = place.y + (y - place.y) * hiddenShare;
+    const fromX = pin.x + (x - pin.x) * hiddenShare;
+    const fromY = pin.y + (y - pin.y) * hiddenShare;
     return s("path", { class: "stem", d: `M${fromX} ${fromY}L${x} ${y}` });
   }
 

@@ -165,8 +165,8 @@ export class Present {
     const outdated = this.replay.groups.filter(
       (group) => this.replay.held(group, t).look === "outdated",
     );
-    const places = joined(outdated.map((group) => this.replay.city(group.location)));
-    const state = outdated.length === 0 ? "All stores are up to date." : `Outdated: ${places}.`;
+    const cities = joined(outdated.map((group) => this.replay.city(group.location)));
+    const state = outdated.length === 0 ? "All stores are up to date." : `Outdated: ${cities}.`;
 
     this.spoken.textContent = `${t.toFixed(3)} seconds. ${now.join(" ")} ${state}`;
   }

@@ -77,7 +77,7 @@ export class Replay {
 
     this.messages = this.timedMessages(recording.messages);
     this.groups = this.groupStores(recording.stores);
-    this.places = this.usedPlaces(recording.locations);
+    this.pins = this.usedPins(recording.locations);
     this.identifyLostWrites();
   }
 
@@ -98,7 +98,7 @@ export class Replay {
     return this.writes.find((write) => write.overwritten) ?? null;
   }
 
-  /** Gives a fresh read the `earlier` one at the same place that returned a newer version. */
+  /** Gives a fresh read the `earlier` one at the same location that returned a newer version. */
   markNonMonotonicReads() {
     for (const read of this.reads) {
       if (read.behind !== 0) continue;
@@ -229,17 +229,17 @@ export class Replay {
   }
 
   /** The locations that hold the key, or from which clients use it, as the map expects them. */
-  usedPlaces(locations) {
+  usedPins(locations) {
     const used = new Set([
       ...this.groups.map((group) => group.location),
       ...this.operations.map((operation) => operation.location),
       ...this.messages.flatMap((message) => [message.from, message.to]),
     ]);
 
-    const places = [];
+    const pins = [];
     for (const [index, location] of locations.entries()) {
       if (!used.has(index) && location.roles.length === 0) continue;
-      places.push({
+      pins.push({
         index,
         name: location.name,
         city: location.city ?? location.name,
@@ -249,7 +249,7 @@ export class Replay {
         groups: this.groups.filter((group) => group.location === index),
       });
     }
-    return places;
+    return pins;
   }
 
   /** The city of a location, or its name. */

@@ -318,10 +318,10 @@ class LiveWorld {
     this.onSelect?.({ case: label, trial, namespace, key, location, begun_ns: read.begun_ns });
   }
 
-  /** The pointer or the focus is on a place; null if it has left. */
+  /** The pointer or the focus is on a pin; null if it has left. */
   point(name) {
-    const place = this.map.places.find((place) => place.name === name);
-    this.present.pointed = place ? this.map.describe(place) : null;
+    const pin = this.map.pins.find((pin) => pin.name === name);
+    this.present.pointed = pin ? this.map.describe(pin) : null;
     this.redraw();
   }
 
@@ -329,8 +329,8 @@ class LiveWorld {
     if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches("select")) return;
 
     const isOnSlider = event.target === this.range;
-    // Buttons and places use the space bar themselves.
-    const isSpaceFree = !event.target.closest("button, .place");
+    // Buttons and pins use the space bar themselves.
+    const isSpaceFree = !event.target.closest("button, .pin");
 
     if (event.key === "n") this.stepToStale(1);
     else if (event.key === "p") this.stepToStale(-1);

@@ -1,26 +1,26 @@
-//! Compares a student's prediction with the figure of the lesson.
+//! Compares a student's prediction with the result of the lesson.
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::Figure;
+use edgelag_model::case::Metric;
 use edgelag_report::charts::NamedValue;
 use edgelag_report::{Chart, amount};
 
 use super::catalog::lesson_named;
-use super::lesson::{Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit};
+use super::lesson::{Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit};
 use super::outcome::{Drawing, run};
 use crate::playground::error::RequestError;
 
-/// A prediction within this factor of the figure is right: it may differ by rounding.
+/// A prediction within this factor of the result is right: it may differ by rounding.
 const RIGHT_FACTOR: f64 = 1.03;
-/// A prediction within this factor of the figure is close.
+/// A prediction within this factor of the result is close.
 const CLOSE_FACTOR: f64 = 1.25;
 
 /// What a student predicts.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Guess {
     lesson: String,
-    /// A number in the unit of the lesson's figure, or the position of an option, from 0.
+    /// A number in the unit of the lesson's result, or the position of an option, from 0.
     prediction: f64,
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct Feedback {
     heading: String,
     /// What probably went wrong.
     remarks: Vec<String>,
-    /// A predicted number beside the figure.
+    /// A predicted number beside the result.
     chart: Option<Drawing>,
 }
 
@@ -82,16 +82,16 @@ fn on_option(options: &[QuizOption], position: f64) -> Option<Feedback> {
 }
 
 fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedback> {
-    let figure = &lesson.figure;
-    if number < 0.0 || (figure.unit == Unit::Percent && number > 100.0) {
+    let result = &lesson.result;
+    if number < 0.0 || (result.unit == Unit::Percent && number > 100.0) {
         return None;
     }
 
-    let grade = grade(figure, number);
-    let judgment = match grade {
+    let grade = grade(result, number);
+    let verdict = match grade {
         Grade::Right => "Right",
         Grade::Close => "Close",
-        Grade::Wrong if number < figure.value => "Too low",
+        Grade::Wrong if number < result.value => "Too low",
         Grade::Wrong => "Too high",
     };
 
@@ -99,25 +99,25 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
     if grade == Grade::Wrong {
         let explains = |mistake: &&Mistake| (mistake.range[0]..=mistake.range[1]).contains(&number);
         remarks.extend(mistakes.iter().find(explains).map(|it| it.because.clone()));
-        if figure.reading == Reading::Setting {
+        if result.reading == Reading::Setting {
             remarks.extend(consequence(lesson, number));
         }
     }
 
     Some(Feedback {
         grade,
-        heading: format!("{judgment}: you predicted {}.", figure.unit.write(number)),
+        heading: format!("{verdict}: you predicted {}.", result.unit.write(number)),
         remarks,
-        chart: Some(Drawing::new(comparison(figure, number))),
+        chart: Some(Drawing::new(comparison(result, number))),
     })
 }
 
 /// Numbers are compared by their ratio. For a share, the rest must agree, too: 99% is not close
 /// to 85%, because it leaves 1 of 100 instead of 15.
-fn grade(figure: &LessonFigure, number: f64) -> Grade {
-    let mut factor = ratio(figure.value, number);
-    if figure.unit == Unit::Percent {
-        factor = factor.max(ratio(100.0 - figure.value, 100.0 - number));
+fn grade(result: &LessonResult, number: f64) -> Grade {
+    let mut factor = ratio(result.value, number);
+    if result.unit == Unit::Percent {
+        factor = factor.max(ratio(100.0 - result.value, 100.0 - number));
     }
 
     if factor <= RIGHT_FACTOR {
@@ -136,26 +136,26 @@ fn ratio(a: f64, b: f64) -> f64 {
 
 /// What a predicted setting leads to; `None` if the scenario does not allow it.
 fn consequence(lesson: &Lesson, number: f64) -> Option<String> {
-    let unit = lesson.figure.unit;
+    let unit = lesson.result.unit;
     let key = &lesson.controls.first()?.key;
     let results = run(lesson, vec![format!("{key}={number}{}", unit.symbol())]).ok()?;
 
     let mut rows = results.summary().rows();
-    let row = rows.find(|row| row.is_overall() && lesson.figure.measures(row.measure()))?;
-    let figure = Figure::all().find(|figure| figure.main_measure() == row.measure())?;
+    let row = rows.find(|row| row.is_overall() && lesson.result.measures(row.measure()))?;
+    let metric = Metric::all().find(|metric| metric.main_measure() == row.measure())?;
     Some(format!(
         "{} with {}: {}.",
-        lesson.thresholds.get(&figure.name())?,
+        lesson.thresholds.get(&metric.name())?,
         unit.write(number),
-        amount(figure, row.estimate.value)
+        amount(metric, row.estimate.value)
     ))
 }
 
-fn comparison(figure: &LessonFigure, prediction: f64) -> Chart {
-    let bars = [("You", prediction), ("Answer", figure.value)].map(|(name, number)| NamedValue {
+fn comparison(result: &LessonResult, prediction: f64) -> Chart {
+    let bars = [("You", prediction), ("Answer", result.value)].map(|(name, number)| NamedValue {
         name: name.to_owned(),
         number,
-        text: figure.unit.write(number),
+        text: result.unit.write(number),
     });
     Chart::for_bars("Your prediction and the answer", bars)
 }

@@ -27,7 +27,7 @@ pub struct Lesson {
     /// How the student answers, and the common mistakes.
     pub prediction: Prediction,
     /// The result that answers the question.
-    pub figure: LessonFigure,
+    pub result: LessonResult,
     /// Why the result is as it is.
     pub finding: String,
     /// The name of the report's chart that supports the finding, if one does.
@@ -40,7 +40,7 @@ pub struct Lesson {
     /// The settings that the student can change.
     #[serde(rename(deserialize = "control"))]
     pub controls: Vec<Control>,
-    /// What the figures of the thresholds mean in the story, by their names, such as `stale_rate`.
+    /// What the results of the thresholds mean in the story, by their names, such as `stale_rate`.
     pub thresholds: BTreeMap<String, String>,
     /// A hint for the task.
     pub hint: String,
@@ -61,7 +61,7 @@ pub struct Lesson {
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Prediction {
-    /// With a number in the unit of the lesson's figure.
+    /// With a number in the unit of the lesson's result.
     Number {
         /// The common wrong answers.
         #[serde(rename = "mistake")]
@@ -93,12 +93,12 @@ pub struct QuizOption {
     pub wrong_because: Option<String>,
 }
 
-/// The one figure of a lesson. Its value is written down, so that texts can quote it; a test holds
+/// The one result of a lesson. Its value is written down, so that texts can quote it; a test holds
 /// it to the digits that the report gives.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub struct LessonFigure {
-    /// The answer to a yes-or-no question. The figure then follows as its evidence.
+pub struct LessonResult {
+    /// The answer to a yes-or-no question. The result then follows as its evidence.
     pub(crate) yes_or_no: Option<String>,
     /// The value, in the `unit`.
     pub value: f64,
@@ -115,7 +115,7 @@ pub struct LessonFigure {
     pub reading: Reading,
 }
 
-impl LessonFigure {
+impl LessonResult {
     /// The value with its unit, such as `66%`.
     pub fn text(&self) -> String {
         self.unit.write(self.value)
@@ -127,7 +127,7 @@ impl LessonFigure {
     }
 }
 
-/// How the figure of a lesson follows from an estimate.
+/// How the result of a lesson follows from an estimate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reading {
@@ -136,14 +136,14 @@ pub enum Reading {
     Value,
     /// It is the upper end of the 95% interval.
     UpperBound,
-    /// The estimate is a share, and the figure is the number of such operations in a trial.
+    /// The estimate is a share, and the result is the number of such operations in a trial.
     Count,
     /// It is the value of the first control with which the estimate reaches the limit of its
     /// threshold.
     Setting,
 }
 
-/// The unit of a lesson's figure.
+/// The unit of a lesson's result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, Serialize)]
 pub enum Unit {
     /// A share from 0 to 100.

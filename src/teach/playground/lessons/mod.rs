@@ -10,7 +10,7 @@ mod sequence;
 pub use catalog::lessons;
 pub(crate) use feedback::{Guess, feedback};
 pub use lesson::{
-    Choice, Control, Lesson, LessonFigure, Mistake, Prediction, QuizOption, Reading, Unit,
+    Choice, Control, Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit,
 };
 pub use outcome::theory_rows;
 pub(crate) use outcome::{Attempt, outcome};

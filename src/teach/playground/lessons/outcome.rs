@@ -163,7 +163,7 @@ pub fn theory_rows(results: &Results) -> Vec<TheoryRow> {
 
 fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
     let mut rows = theory_rows(results).into_iter();
-    let known = rows.find(|row| lesson.figure.measures(row.simulated.measure()))?;
+    let known = rows.find(|row| lesson.result.measures(row.simulated.measure()))?;
     let formula = known.formula;
     Some(FormulaText {
         expression: formula.expression,
@@ -174,10 +174,10 @@ fn formula(lesson: &Lesson, results: &Results) -> Option<FormulaText> {
 impl ThresholdLine {
     fn new(lesson: &Lesson, check: &Check) -> ThresholdLine {
         let threshold = &check.threshold;
-        let figure = threshold.selection.figure;
-        let label = lesson.thresholds.get(&figure.name()).cloned();
+        let metric = threshold.selection.metric;
+        let label = lesson.thresholds.get(&metric.name()).cloned();
         let mut line = ThresholdLine {
-            label: label.unwrap_or_else(|| figure.label()),
+            label: label.unwrap_or_else(|| metric.label()),
             value: "unknown".to_owned(),
             limit: limit(threshold),
             status: status_in_lesson(check),
@@ -187,17 +187,17 @@ impl ThresholdLine {
             return line;
         };
 
-        let extra_digits = digits_to_distinguish(figure, value.value(), threshold.limit);
-        line.value = value_text(figure, value, extra_digits);
+        let extra_digits = digits_to_distinguish(metric, value.value(), threshold.limit);
+        line.value = value_text(metric, value, extra_digits);
         if status_in_lesson(check) == Status::Inconclusive {
-            line.interval = interval(figure, value);
+            line.interval = interval(metric, value);
         }
 
         // A threshold for the lesson's own figure must not show it in a second form.
-        if lesson.figure.measures(figure.main_measure()) {
+        if lesson.result.measures(metric.main_measure()) {
             let estimate = &value.estimate;
-            match (lesson.figure.reading, estimate.interval) {
-                (Reading::UpperBound, Some((_, high))) => line.value = amount(figure, high),
+            match (lesson.result.reading, estimate.interval) {
+                (Reading::UpperBound, Some((_, high))) => line.value = amount(metric, high),
                 (Reading::Count, _) => {
                     line.value = count_in_trial(estimate.value, estimate);
                     line.limit = count_in_trial(threshold.limit, estimate);

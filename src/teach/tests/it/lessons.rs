@@ -1,7 +1,7 @@
 //! The lessons: every number in their texts, their feedback, and their tasks.
 
 mod feedback;
-mod figures;
+mod results;
 mod tasks;
 
 use serde_json::Value;

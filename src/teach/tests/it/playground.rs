@@ -37,7 +37,7 @@ fn library() -> Value {
 
 /// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.
 fn marked_text(text: &str, error: &Value) -> String {
-    let [start, end] = <[usize; 2]>::deserialize(&error["place"]).expect("it has a place");
+    let [start, end] = <[usize; 2]>::deserialize(&error["span"]).expect("it has a place");
     let units: Vec<u16> = text.encode_utf16().collect();
     String::from_utf16_lossy(&units[start..end])
 }

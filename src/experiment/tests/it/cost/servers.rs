@@ -121,7 +121,7 @@ fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
     let warning = "the replica of `kv` in SIN is billed as one server, but answers any load; give it \
                    a capacity: set `servers` and `service` in the namespace";
     let warns = |text: &str| {
-        let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_answer();
+        let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_summary();
         warnings.iter().any(|found| found == warning)
     };
     assert!(warns(&text));

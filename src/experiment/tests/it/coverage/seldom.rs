@@ -68,8 +68,8 @@ fn intervals_of_availability_with_random_faults() {
     }
 
     let names = stores.map(|(store, _)| store);
-    let truth = stores.map(|(_, apart)| 1.0 - MEAN / (MEAN + apart));
-    let found = held(&text, |summary| availability(names, summary), truth);
+    let true_value = stores.map(|(_, apart)| 1.0 - MEAN / (MEAN + apart));
+    let found = held(&text, |summary| availability(names, summary), true_value);
     for ((store, _), held) in stores.into_iter().zip(found) {
         at_least_promised(&format!("availability, faults come {store}"), held);
     }
@@ -115,11 +115,11 @@ fn intervals_of_failures_by_lost_messages() {
         for = "1h"
     "#;
 
-    let truth = [1e-4f64, 1e-3].map(|lost| (1.0 - lost).powi(2));
+    let true_value = [1e-4f64, 1e-3].map(|lost| (1.0 - lost).powi(2));
     let found = held(
         text,
         |summary| availability(["rare", "some"], summary),
-        truth,
+        true_value,
     );
 
     for (name, held) in ["rare", "some"].into_iter().zip(found) {
@@ -135,9 +135,13 @@ fn intervals_of_staleness_with_few_writes() {
     let ttl = 60.0;
     let reads = 0.5;
     let writes = 0.00025f64;
-    let truth = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
+    let true_value = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
     let stale = |summary: &Summary| [summary.find("kv", "read", "stale_rate", "rate").unwrap()];
-    let [held] = held(&behind_a_ttl("1200s", "0.00025/s").text(), stale, [truth]);
+    let [held] = held(
+        &behind_a_ttl("1200s", "0.00025/s").text(),
+        stale,
+        [true_value],
+    );
     at_least_promised("stale rate, few writes", held);
 }
 
@@ -158,8 +162,8 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
             "at = 'here', servers = 1, service.read.exponential.mean = '1ms', queue = 8",
         );
 
-    let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
-    let figures = |summary: &Summary| {
+    let true_value = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
+    let metrics = |summary: &Summary| {
         let refused = summary.get(
             "",
             &Scope::ALL.at("here"),
@@ -169,7 +173,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         [refused.expect("it has a queue").estimate, answered]
     };
 
-    let [refused, answered] = held(&text.text(), figures, [truth, 1.0 - truth]);
+    let [refused, answered] = held(&text.text(), metrics, [true_value, 1.0 - true_value]);
     at_least_promised("refused requests", refused);
     at_least_promised("availability with a queue", answered);
 }

@@ -2,26 +2,26 @@
 //! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
 //! deviations of the binomial distribution below 95%.
 
-use edgelag_experiment::{self as experiment, Figures};
-use edgelag_model::case::{Case, Figure};
+use edgelag_experiment::{self as experiment, CaseMetrics};
+use edgelag_model::case::{Case, Metric};
 use edgelag_sim::Execution;
 use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{self, load_with};
 
 const RUNS: u32 = 500;
-const FIGURES: [Figure; 3] = [Figure::StaleRate, Figure::READ_P99, Figure::OriginRequests];
+const METRICS: [Metric; 3] = [Metric::StaleRate, Metric::READ_P99, Metric::OriginRequests];
 
-fn figures_of(case: &Case) -> [Estimate; 3] {
+fn metrics_of(case: &Case) -> [Estimate; 3] {
     let cases = std::slice::from_ref(case);
     let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
     let summary = experiment::summarize_overall(&outcomes);
-    let figures = Figures::new(case, &summary.cases()[0]);
-    FIGURES.map(|figure| figures.get(figure).expect("it is measured").estimate)
+    let metrics = CaseMetrics::new(case, &summary.cases()[0]);
+    METRICS.map(|metric| metrics.get(metric).expect("it is measured").estimate)
 }
 
-/// `truth` has the order of [`FIGURES`].
+/// `true_value` has the order of [`METRICS`].
 #[track_caller]
-fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
+fn assert_covered(text: &str, sample: u32, true_value: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
     let mut case = load_with(text, &settings).cases.remove(0);
     let plan = case.sample.as_ref().expect("it is sampled");
@@ -36,10 +36,10 @@ fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
     let mut sums = [0.0; 3];
     for seed in 1..=RUNS {
         case.seed = u64::from(seed);
-        for (at, estimate) in figures_of(&case).iter().enumerate() {
+        for (at, estimate) in metrics_of(&case).iter().enumerate() {
             // A run without an interval counts as a miss.
             if let Some((low, high)) = estimate.interval
-                && (low..=high).contains(&truth[at])
+                && (low..=high).contains(&true_value[at])
             {
                 held[at] += 1;
             }
@@ -48,7 +48,7 @@ fn assert_covered(text: &str, sample: u32, truth: [f64; 3]) {
     }
 
     let means = sums.map(|sum| sum / f64::from(RUNS));
-    println!("{held:?} held; means {means:.5?} for {truth:.5?}");
+    println!("{held:?} held; means {means:.5?} for {true_value:.5?}");
     assert!(held.iter().all(|&held| 100 * held >= 92 * RUNS), "{held:?}");
 }
 
@@ -130,8 +130,8 @@ fn intervals_contain_the_values_of_full_trials() {
     "#;
 
     let settings = ["trials=40", "seed=0", r#"sample="off""#].map(str::to_owned);
-    let truth = figures_of(&load_with(text, &settings).cases[0]);
-    assert_covered(text, 5_000, truth.map(|estimate| estimate.value));
+    let true_value = metrics_of(&load_with(text, &settings).cases[0]);
+    assert_covered(text, 5_000, true_value.map(|estimate| estimate.value));
 }
 
 /// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one

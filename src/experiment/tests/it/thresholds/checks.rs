@@ -4,7 +4,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
-use edgelag_model::case::Figure;
+use edgelag_model::case::Metric;
 use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
 use edgelag_test_support::fixtures::thresholds::{EXACT, requiring, with_cache};
 use edgelag_test_support::scenario_text::SMALL;
@@ -53,7 +53,7 @@ fn one_trial_decides_only_by_bounds() {
 }
 
 #[test]
-fn a_limit_within_the_interval_is_undecided_on_either_side_of_the_value() {
+fn a_limit_within_the_interval_is_inconclusive_on_either_side_of_the_value() {
     let rate = value_of(&check("stale_rate < 90%", SMALL)).value();
     for factor in [0.98, 1.02] {
         let close = check(&format!("stale_rate < {}", rate * factor), SMALL);
@@ -116,7 +116,7 @@ fn what_cannot_fail_needs_no_samples() {
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let assessment = assess(&["error_rate < 0.1%"], &with_timeout);
-    let check = check_of(&assessment, Figure::WriteErrorRate);
+    let check = check_of(&assessment, Metric::WriteErrorRate);
     assert_eq!(check.doubt, Some(Doubt::TooFewSamples));
 }
 
@@ -161,7 +161,7 @@ fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
 }
 
 #[test]
-fn a_threshold_without_a_value_is_undecided_and_says_why() {
+fn a_threshold_without_a_value_is_inconclusive_and_says_why() {
     let expected = [
         ("cost < 5 USD", Missing::NoPrice),
         ("utilization < 50%", Missing::NotSimulated),
@@ -281,7 +281,7 @@ fn a_city_without_answers_does_not_meet_a_threshold() {
         .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");
 
     let check = check("read{location=each}.p99 < 90ms", &text);
-    assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoAnswers)));
+    assert_eq!(check.doubt, Some(Doubt::NoValue(Missing::NoResponses)));
 }
 
 /// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105%.
@@ -366,7 +366,7 @@ mix = { read = 0.9, write = 0.1 }
 
 /// Caches keep old values for an hour. A run of 41 s cannot see that, but knows the bound.
 #[test]
-fn old_values_that_outlast_the_run_are_judged_by_their_bound() {
+fn old_values_that_outlast_the_run_are_checked_by_their_bound() {
     let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
     for (threshold, status) in [
         ("staleness.max < 2h", Status::Pass),

@@ -27,9 +27,9 @@ fn mean(values: &[f64]) -> SampledEstimate {
     sampled_ratio(&values.iter().map(|&value| (value, 1)).collect::<Vec<_>>()).unwrap()
 }
 
-fn excludes(interval: Option<(f64, f64)>, truth: f64) -> bool {
+fn excludes(interval: Option<(f64, f64)>, true_value: f64) -> bool {
     let (low, high) = interval.expect("several trials have an interval");
-    truth < low || high < truth
+    true_value < low || high < true_value
 }
 
 /// The shares of runs in which any interim analysis of two series with the same mean gives a wrong

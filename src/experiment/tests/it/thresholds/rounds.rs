@@ -150,7 +150,7 @@ fn a_city_without_answers_leaves_the_objective_unknown() {
     for case in search(&[], &text) {
         assert_eq!(
             case.objective,
-            Some(Err(Missing::NoAnswers)),
+            Some(Err(Missing::NoResponses)),
             "{}",
             case.case
         );

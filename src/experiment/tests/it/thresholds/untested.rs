@@ -147,7 +147,7 @@ fn rare_operations_do_not_shorten_an_outage() {
     let thresholds = ["longest_outage < 30s", "longest_outage < 70s"];
 
     for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
-        let mut wrongly_met = 0;
+        let mut false_passes = 0;
         for seed in 1..=100 {
             let text = EXACT
                 .replace(MIX, "")
@@ -156,11 +156,11 @@ fn rare_operations_do_not_shorten_an_outage() {
                 .replace("40/s", rate);
             let checks = assess(&thresholds, &format!("{text}{outage}")).checks;
 
-            wrongly_met += usize::from(checks[0].status == Status::Pass);
+            false_passes += usize::from(checks[0].status == Status::Pass);
             assert_eq!(checks[1].status, Status::Pass, "{rate}, {seed}");
             assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
         }
 
-        assert!(wrongly_met <= 11, "{wrongly_met} at {rate}");
+        assert!(false_passes <= 11, "{false_passes} at {rate}");
     }
 }

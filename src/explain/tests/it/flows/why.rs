@@ -5,7 +5,7 @@ use indoc::formatdoc;
 
 use edgelag_base::Duration;
 use edgelag_explain::{FlowExplanation, RecordedTrial, Why, WhyQuery, check_recordable};
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_scenario::Scenario;
 use edgelag_sim::record_trial;
 use edgelag_test_support::fixtures::flows::DEPLOYMENT;
@@ -206,7 +206,7 @@ fn a_page_that_stays_open_is_not_called_stale() {
     ];
     let Explained { flow, text, .. } = typical(DEPLOYMENT, &settings);
 
-    assert_eq!(flow.flow().cause, Break::TooNew);
+    assert_eq!(flow.flow().cause, FlowFailure::TooNew);
     assert!(flow.steps().all(|step| step.stale.is_none()));
     assert!(!text.contains("was stale"), "{text}");
 }
@@ -268,9 +268,9 @@ fn two_keys_of_one_namespace_are_called_by_their_names() {
     };
     let explained = explain(ONE_NAMESPACE, &[], &query);
 
-    let causes: Vec<Break> = explained.iter().map(|one| one.flow.flow().cause).collect();
-    assert!(causes.contains(&Break::TooNew));
-    assert!(causes.contains(&Break::TooOld));
+    let causes: Vec<FlowFailure> = explained.iter().map(|one| one.flow.flow().cause).collect();
+    assert!(causes.contains(&FlowFailure::TooNew));
+    assert!(causes.contains(&FlowFailure::TooOld));
     assert!(explained[0].flow.pick.among >= explained[1].flow.pick.among);
     for Explained { flow, chart, .. } in explained {
         assert_ne!(flow.flow().first().key, flow.flow().last().key);
@@ -331,14 +331,14 @@ fn each_counted_break_is_recorded() {
     for Variant { text, settings } in variants() {
         let scenario = load_with(text, &strings(&settings));
         let (observations, history) = record_trial(&scenario.cases[0], 0).unwrap();
-        assert!(!history.broken_flows.is_empty(), "{settings:?}");
+        assert!(!history.failed_flows.is_empty(), "{settings:?}");
 
         let mut tallies = observations.flows;
-        for flow in &history.broken_flows {
-            tallies[flow.flow].steps[flow.last_step()].broken[flow.cause as usize] -= 1;
+        for flow in &history.failed_flows {
+            tallies[flow.flow].steps[flow.last_step()].failed[flow.cause as usize] -= 1;
         }
         let mut steps = tallies.iter().flat_map(|tally| &tally.steps);
-        assert!(steps.all(|step| step.broken == [0; 4]), "{settings:?}");
+        assert!(steps.all(|step| step.failed == [0; 4]), "{settings:?}");
     }
 }
 
@@ -367,7 +367,7 @@ fn the_decisive_write_separates_the_two_steps() {
 /// The same under any policy, with faults, caches, updates and streams of changes.
 #[test]
 #[ignore = "slow"]
-fn broken_flows_of_random_scenarios_are_explained() {
+fn failed_flows_of_random_scenarios_are_explained() {
     let scenarios = Scenarios::any_policy()
         .mixes(&[READS_AND_WRITES])
         .always(Feature::Flows)
@@ -379,7 +379,7 @@ fn broken_flows_of_random_scenarios_are_explained() {
         ])
         .sometimes(Feature::Caches, 67);
 
-    let mut causes = [0; Break::ALL.len()];
+    let mut causes = [0; FlowFailure::ALL.len()];
     scenarios.check(80, |sample| {
         if check_recordable(sample.scenario(), sample.case(), 0).is_err() {
             return;
@@ -406,7 +406,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         return;
     };
     let (older, newer) = match flow.flow().cause {
-        Break::TooNew => (earlier, &flow.last),
+        FlowFailure::TooNew => (earlier, &flow.last),
         _ => (&flow.last, earlier),
     };
 
@@ -437,7 +437,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
 
 /// Of several cases, the first with broken flows is explained, or else the first with stale reads.
 #[test]
-fn broken_flows_come_before_stale_reads_of_an_earlier_case() {
+fn failed_flows_come_before_stale_reads_of_an_earlier_case() {
     for (keep, explained_case) in [("10s", 1), ("2h", 0)] {
         let variants = formatdoc! {r#"
             [variant.a]

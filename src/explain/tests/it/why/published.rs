@@ -172,12 +172,12 @@ impl Story<'_> {
         check_writer(wrote, write);
 
         if let Some((_, rest)) = committed.split_once("received the answer at ") {
-            let answer = self
+            let response = self
                 .answered
                 .iter()
                 .find(|row| !row.reads() && row.version == Some(missed))
                 .unwrap();
-            assert_eq!(rest.trim_end_matches(" s."), instant(answer.end.unwrap()));
+            assert_eq!(rest.trim_end_matches(" s."), instant(response.end.unwrap()));
         }
         missed
     }
@@ -339,6 +339,13 @@ fn seventeen_systems() {
 /// The rows of a history. Writes end with the answer to their client or with their commit.
 fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
-    write_history(&mut bytes, case, history, write_end, HistoryColumns::Judged).unwrap();
+    write_history(
+        &mut bytes,
+        case,
+        history,
+        write_end,
+        HistoryColumns::Checked,
+    )
+    .unwrap();
     exported_history::parse(&bytes)
 }

@@ -40,7 +40,7 @@ const CLAIMS: &[Claim] = &[
         },
     },
     Claim {
-        form: "The replica in {place} received version {version} at {time}, but {end}.",
+        form: "The replica in {location} received version {version} at {time}, but {end}.",
         holds: |witness, said| witness.applied_late(said),
     },
     Claim {
@@ -69,32 +69,32 @@ const CLAIMS: &[Claim] = &[
         },
     },
     Claim {
-        form: "The backup in {new} was promoted at {time}, in place of the primary in {old}.",
+        form: "The backup in {new} was promoted at {time}, in location of the primary in {old}.",
         holds: |witness, said| witness.promoted(said),
     },
     Claim {
-        form: "The write was sent to the old primary in {place}, which still accepted it.",
-        holds: |witness, said| witness.issued_at_old_primary(said["place"]),
+        form: "The write was sent to the old primary in {location}, which still accepted it.",
+        holds: |witness, said| witness.issued_at_old_primary(said["location"]),
     },
     Claim {
-        form: "The read was sent to the old primary in {place}.",
+        form: "The read was sent to the old primary in {location}.",
         holds: |witness, said| {
-            let read_at = witness.read_at(said["place"]);
-            read_at.is_some_and(|at| witness.was_replaced(said["place"], at))
+            let read_at = witness.read_at(said["location"]);
+            read_at.is_some_and(|at| witness.was_replaced(said["location"], at))
         },
     },
     Claim {
-        form: "The replica in {place} had version {from}, but went back to {to} at {time}, \
+        form: "The replica in {location} had version {from}, but went back to {to} at {time}, \
                because {reason}.",
-        holds: |witness, said| witness.went_back(said),
+        holds: |witness, said| witness.regressed(said),
     },
     Claim {
-        form: "The replica in {place} had version {from}, but went back to {to} at {time}.",
-        holds: |witness, said| witness.went_back(said),
+        form: "The replica in {location} had version {from}, but went back to {to} at {time}.",
+        holds: |witness, said| witness.regressed(said),
     },
     Claim {
         form: "The replica in {replica} never had version {skipped}. A later write, version \
-               {version}, reached {place} {delay} later.",
+               {version}, reached {location} {delay} later.",
         holds: |witness, said| {
             witness.never_had(said["replica"], said["skipped"])
                 && number_in(said["version"]) > witness.missed
@@ -102,37 +102,37 @@ const CLAIMS: &[Claim] = &[
         },
     },
     Claim {
-        form: "The replica in {place} never had version {version}.",
-        holds: |witness, said| witness.never_had(said["place"], said["version"]),
+        form: "The replica in {location} never had version {version}.",
+        holds: |witness, said| witness.never_had(said["location"], said["version"]),
     },
     Claim {
-        form: "A later write, version {version}, reached {place} {delay} later.",
+        form: "A later write, version {version}, reached {location} {delay} later.",
         holds: |witness, said| number_in(said["version"]) > witness.missed && witness.reached(said),
     },
     Claim {
-        form: "Version {version} reached {place} {delay} later.",
+        form: "Version {version} reached {location} {delay} later.",
         holds: |witness, said| witness.reached(said),
     },
     Claim {
-        form: "The replica in {place} returned {version} at {time}, {}",
+        form: "The replica in {location} returned {version} at {time}, {}",
         holds: |witness, said| witness.replied(&Event::stated(said)),
     },
     Claim {
-        form: "The coordinator in {place} returned {version} at {time}, after the answers from \
-               {answers}.",
+        form: "The coordinator in {location} returned {version} at {time}, after the answers from \
+               {responses}.",
         holds: |witness, said| {
-            witness.replied(&Event::stated(said)) && witness.all_answered(said["answers"])
+            witness.replied(&Event::stated(said)) && witness.all_answered(said["responses"])
         },
     },
     Claim {
-        form: "{version} was read from the replica in {place} at {time}, {}",
+        form: "{version} was read from the replica in {location} at {time}, {}",
         holds: |witness, said| witness.answered(&Event::stated(said)),
     },
     Claim {
-        form: "{} cache in {place} stored {version} at {seconds} s{}",
+        form: "{} cache in {location} stored {version} at {seconds} s{}",
         holds: |witness, said| {
             witness.cached(&Event {
-                place: said["place"],
+                location: said["location"],
                 number: number_in(said["version"]),
                 time: format!("{} s", said["seconds"]),
             })
@@ -147,18 +147,18 @@ const CLAIMS: &[Claim] = &[
         },
     },
     Claim {
-        form: "The first later read of the key in {place} that returned {version} or newer began \
+        form: "The first later read of the key in {location} that returned {version} or newer began \
                at {time}, {}",
         holds: |witness, said| {
-            let begun = witness.next_new_read(said["place"], said["version"]);
+            let begun = witness.next_new_read(said["location"], said["version"]);
             begun.is_some_and(|at| instant(at) == said["time"])
         },
     },
     Claim {
-        form: "No later read of the key in {place} returned {version} or newer {}",
+        form: "No later read of the key in {location} returned {version} or newer {}",
         holds: |witness, said| {
             witness
-                .next_new_read(said["place"], said["version"])
+                .next_new_read(said["location"], said["version"])
                 .is_none()
         },
     },
@@ -232,7 +232,7 @@ fn is_length(text: &str, nanos: u64) -> bool {
 /// Where and when something happened to a version, as a sentence writes it.
 #[derive(PartialEq)]
 struct Event<'a> {
-    place: &'a str,
+    location: &'a str,
     number: u32,
     time: String,
 }
@@ -240,7 +240,7 @@ struct Event<'a> {
 impl<'a> Event<'a> {
     fn stated(said: &Parts<'a>) -> Event<'a> {
         Event {
-            place: said["place"],
+            location: said["location"],
             number: number_in(said["version"]),
             time: said["time"].to_owned(),
         }
@@ -282,7 +282,7 @@ impl Witness<'_> {
 
     fn event(&self, location: LocationIx, version: Version, at: Time) -> Event<'_> {
         Event {
-            place: self.name(location),
+            location: self.name(location),
             number: self.number(version),
             time: instant(at),
         }
@@ -317,12 +317,12 @@ impl Witness<'_> {
                 .is_some_and(|at| at <= self.read.begun)
     }
 
-    fn issued_at_old_primary(&self, place: &str) -> bool {
+    fn issued_at_old_primary(&self, location: &str) -> bool {
         for step in &self.steps {
             if let StepKind::Issued { at, version, .. } = step.what
                 && self.number(version) == self.missed
             {
-                return self.name(at) == place && self.was_replaced(place, step.at);
+                return self.name(at) == location && self.was_replaced(location, step.at);
             }
         }
         false
@@ -361,11 +361,11 @@ impl Witness<'_> {
         before..=until
     }
 
-    fn next_new_read(&self, place: &str, version: &str) -> Option<Time> {
+    fn next_new_read(&self, location: &str, version: &str) -> Option<Time> {
         self.records
             .iter()
             .filter(|read| !read.writes() && read.failure().is_none())
-            .filter(|read| self.name(read.location) == place && read.begun > self.read.begun)
+            .filter(|read| self.name(read.location) == location && read.begun > self.read.begun)
             .filter(|read| self.number(read.version()) >= number_in(version))
             .map(|read| read.begun)
             .min()
@@ -394,9 +394,9 @@ impl Witness<'_> {
         })
     }
 
-    fn all_answered(&self, answers: &str) -> bool {
-        items(answers).all(
-            |answer| match parse("{place} ({version} at {time})", answer) {
+    fn all_answered(&self, responses: &str) -> bool {
+        items(responses).all(
+            |response| match parse("{location} ({version} at {time})", response) {
                 Some(said) => self.answered(&Event::stated(&said)),
                 None => false,
             },
@@ -412,23 +412,23 @@ impl Witness<'_> {
         })
     }
 
-    /// When the replica at a place was read for the stale value.
-    fn read_at(&self, place: &str) -> Option<Time> {
+    /// When the replica at a location was read for the stale value.
+    fn read_at(&self, location: &str) -> Option<Time> {
         let path = &self.explained.facts.value_path;
-        for answer in &path.answers {
-            if self.name(answer.at) == place {
-                return Some(answer.read_at);
+        for response in &path.responses {
+            if self.name(response.at) == location {
+                return Some(response.read_at);
             }
         }
 
         let reply = path.replied?;
-        (self.name(reply.at) == place).then_some(reply.sent)
+        (self.name(reply.at) == location).then_some(reply.sent)
     }
 }
 
 /// Replicas.
 impl Witness<'_> {
-    fn stored(&self, place: &str) -> Vec<Stored> {
+    fn stored(&self, location: &str) -> Vec<Stored> {
         let mut all = Vec::new();
         for step in &self.steps {
             let (replica, version, loss) = match step.what {
@@ -442,7 +442,7 @@ impl Witness<'_> {
                 _ => continue,
             };
 
-            if self.name(self.replicas()[replica.index()]) == place {
+            if self.name(self.replicas()[replica.index()]) == location {
                 let number = self.number(version);
                 all.push(Stored {
                     at: step.at,
@@ -456,15 +456,15 @@ impl Witness<'_> {
         all
     }
 
-    fn first_new(&self, place: &str) -> Option<Stored> {
-        self.stored(place)
+    fn first_new(&self, location: &str) -> Option<Stored> {
+        self.stored(location)
             .into_iter()
             .find(|one| one.number >= self.missed)
     }
 
     fn first_stored(&self, item: &str) -> bool {
-        let (place, stated) = item.split_once(' ').unwrap();
-        let expected = match self.first_new(place) {
+        let (location, stated) = item.split_once(' ').unwrap();
+        let expected = match self.first_new(location) {
             None => "never".to_owned(),
             Some(first) if first.number == self.missed => format!("at {}", instant(first.at)),
             Some(first) => format!("at {} (version {})", instant(first.at), first.number),
@@ -473,27 +473,27 @@ impl Witness<'_> {
     }
 
     /// Also in the answers of the replica, in case the trace lacks a way on which versions arrive.
-    fn never_had(&self, place: &str, version: &str) -> bool {
+    fn never_had(&self, location: &str, version: &str) -> bool {
         let number = number_in(version);
         let has_answered = self.steps.iter().any(|step| match step.what {
             StepKind::Sent {
                 from,
                 payload: Payload::Member(Message::ReadReply { version, .. }),
                 ..
-            } => self.name(from) == place && self.number(version) == number,
+            } => self.name(from) == location && self.number(version) == number,
             _ => false,
         });
-        !has_answered && self.stored(place).iter().all(|one| one.number != number)
+        !has_answered && self.stored(location).iter().all(|one| one.number != number)
     }
 
     fn reached(&self, said: &Parts) -> bool {
-        let place = said["place"];
+        let location = said["location"];
         let number = number_in(said["version"]);
         let arrival = self
-            .stored(place)
+            .stored(location)
             .into_iter()
             .find(|one| one.number == number);
-        let (Some(arrival), Some(read_at)) = (arrival, self.read_at(place)) else {
+        let (Some(arrival), Some(read_at)) = (arrival, self.read_at(location)) else {
             return false;
         };
         arrival.at >= read_at && is_length(said["delay"], arrival.at.since(read_at).as_nanos())
@@ -508,7 +508,7 @@ impl Witness<'_> {
             _ => false,
         });
 
-        let stored = self.stored(said["place"]);
+        let stored = self.stored(said["location"]);
         let end = match stored.iter().find(|one| one.number == stated.number) {
             Some(applied) => format!("applied it only at {}", instant(applied.at)),
             None => "never applied it".to_owned(),
@@ -516,10 +516,10 @@ impl Witness<'_> {
         has_received && said["end"] == end
     }
 
-    fn went_back(&self, said: &Parts) -> bool {
+    fn regressed(&self, said: &Parts) -> bool {
         let from = number_in(said["from"]);
         let to = number_in(said["to"]);
-        let stored = self.stored(said["place"]);
+        let stored = self.stored(said["location"]);
         let Some([before, after]) = stored.array_windows().find(|[before, after]| {
             before.number == from && after.number == to && instant(after.at) == said["time"]
         }) else {
@@ -563,13 +563,15 @@ impl Witness<'_> {
         })
     }
 
-    fn was_replaced(&self, place: &str, time: Time) -> bool {
+    fn was_replaced(&self, location: &str, time: Time) -> bool {
         let last = self
             .promotions()
             .filter(|promotion| promotion.at <= time)
-            .filter(|promotion| promotion.new_primary == place || promotion.old_primary == place)
+            .filter(|promotion| {
+                promotion.new_primary == location || promotion.old_primary == location
+            })
             .last();
-        last.is_some_and(|promotion| promotion.old_primary == place)
+        last.is_some_and(|promotion| promotion.old_primary == location)
     }
 
     fn assert_json_holds(&self, entry: &Value) {

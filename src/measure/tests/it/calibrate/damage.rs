@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use toml::{Table, Value};
 
-use edgelag_measure::{LineCount, MeasurementFile, Places, Purpose, fragment};
+use edgelag_measure::{LineCount, LocationAliases, MeasurementFile, Purpose, fragment};
 
 use super::specimens::specimens;
 use super::try_calibrate;
@@ -144,7 +144,7 @@ impl Calibration {
             ..Calibration::default()
         };
 
-        if let Ok(fragment) = fragment(vec![file], &Places::new()) {
+        if let Ok(fragment) = fragment(vec![file], &LocationAliases::new()) {
             calibration.add_numbers("", &fragment.text.parse().expect(&fragment.text));
             calibration.text = Some(fragment.text);
             calibration.warnings = fragment.warnings;

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
+use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
 use edgelag_test_support::measurement_files::line;
 use edgelag_test_support::phrases::assert_says;
 
@@ -13,11 +13,11 @@ use super::{calibrated, try_calibrate};
 fn warnings(texts: &[&str]) -> String {
     let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), Purpose::Calibration);
     let files = texts.iter().map(|text| read(text).unwrap()).collect();
-    let places = [("10.0.0.1", "FRA"), ("10.0.0.2", "SIN")]
+    let aliases = [("10.0.0.1", "FRA"), ("10.0.0.2", "SIN")]
         .into_iter()
         .filter(|(address, _)| texts.concat().contains(address))
         .map(|(address, at)| (address.to_owned(), at.to_owned()));
-    fragment(files, &places.collect::<Places>())
+    fragment(files, &aliases.collect::<LocationAliases>())
         .unwrap()
         .warnings
         .join("\n")
@@ -90,7 +90,7 @@ fn histogram(labels: &Value, bound: &str, counts: &[usize]) -> [Value; 2] {
     })
 }
 
-fn answer(series: &[Value]) -> String {
+fn response(series: &[Value]) -> String {
     json!({ "data": { "resultType": "matrix", "result": series } }).to_string()
 }
 
@@ -101,13 +101,13 @@ fn a_sum_of_counters_does_not_restart_from_zero() {
         let counts: Vec<usize> = (0..11)
             .map(|minute| 1_000_000 + 6000 * minute - if minute > 5 { lost } else { 0 })
             .collect();
-        let text = answer(&histogram(&json!({}), "0.1", &counts));
+        let text = response(&histogram(&json!({}), "0.1", &counts));
         assert_says(&calibrated("a", &text), &["\"100/s\""]);
         assert_eq!(warnings(&[&text]).contains("1 restart"), lost > 0);
     }
 
     let increases = [3600, 3700, 3500, 3600, 3650, 3550];
-    let text = answer(&histogram(&json!({}), "0.1", &increases));
+    let text = response(&histogram(&json!({}), "0.1", &increases));
     assert_says(&calibrated("a", &text), &["\"1/s\"", "increase(…[1h])"]);
 }
 
@@ -117,7 +117,7 @@ fn hits_in_a_histogram_are_traffic_but_not_the_store() {
         let labels = json!({ "__name__": "a_seconds_bucket", "cache_status": status });
         histogram(&labels, bound, &[0, 6000, 12_000])
     };
-    let text = answer(&[of("HIT", "0.001"), of("MISS", "0.1")].concat());
+    let text = response(&[of("HIT", "0.001"), of("MISS", "0.1")].concat());
     assert_says(
         &calibrated("a", &text),
         &[
@@ -136,7 +136,7 @@ fn the_unit_of_buckets_is_named_or_said_to_be_assumed() {
         (json!({ "__name__": "a_bucket" }), "50", Some("seconds")),
         (json!({ "__name__": "a_ms_bucket" }), "50", None),
     ] {
-        let said = warnings(&[&answer(&histogram(&labels, bound, &[0, 60, 120]))]);
+        let said = warnings(&[&response(&histogram(&labels, bound, &[0, 60, 120]))]);
         let unit = said.split_once("buckets; edgelag assumes ");
         assert_eq!(unit.and_then(|(_, rest)| rest.lines().next()), assumed);
     }
@@ -161,7 +161,7 @@ fn requests(address: &str, seconds: impl Iterator<Item = usize>) -> String {
 }
 
 #[test]
-fn places_that_were_recorded_at_different_times_are_reported() {
+fn locations_that_were_recorded_at_different_times_are_reported() {
     let first = requests("10.0.0.1", 0..200);
     for later in [200..400, 3000..3200] {
         assert_says(

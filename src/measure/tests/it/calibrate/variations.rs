@@ -3,7 +3,7 @@
 use indoc::indoc;
 use snapbox::str;
 
-use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
+use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
 use edgelag_test_support::measurement_files::{lines, millis, samples};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
@@ -29,7 +29,7 @@ fn line_ends_and_a_truncated_end_change_nothing() {
 #[track_caller]
 fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
     let file = MeasurementFile::read(name, bytes, Purpose::Calibration).expect(name);
-    match fragment(vec![file], &Places::new()) {
+    match fragment(vec![file], &LocationAliases::new()) {
         Ok(fragment) => fragment.text,
         Err(error) => error.to_string(),
     }

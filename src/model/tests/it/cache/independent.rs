@@ -41,7 +41,7 @@ fn hits_are_those_of_an_independent_program() {
         .expect("Python starts");
 
     let mut asked = child.stdin.take().expect("it reads");
-    let mut answers = BufReader::new(child.stdout.take().expect("it writes")).lines();
+    let mut responses = BufReader::new(child.stdout.take().expect("it writes")).lines();
     let mut differ = Vec::new();
     for trace in traces() {
         let mut text = "trace\n".to_owned();
@@ -56,8 +56,8 @@ fn hits_are_those_of_an_independent_program() {
             }
             for limit in trace.limits {
                 writeln!(asked, "cache {policy} {limit}").expect("it reads");
-                let answer = answers.next().expect("it answers").expect("it is text");
-                differ.extend(difference(&trace, policy, limit, &answer));
+                let response = responses.next().expect("it answers").expect("it is text");
+                differ.extend(difference(&trace, policy, limit, &response));
             }
         }
     }
@@ -81,7 +81,7 @@ fn difference(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<S
         .bytes()
         .zip(theirs.bytes())
         .position(|(ours, theirs)| ours != theirs)?;
-    let hits = |text: &str| text.bytes().filter(|&answer| answer == b'1').count();
+    let hits = |text: &str| text.bytes().filter(|&response| response == b'1').count();
     Some(format!(
         "{}: {policy} with {limit}: other at request {at}; {} hits, {} there",
         trace.name,

@@ -164,9 +164,9 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
         scenarios.check(100, |sample| {
             let [returns, _] = histories(sample.case());
             for op in &returns {
-                let broken = &op.reported.broken;
-                assert!(!broken.contains("read_your_writes"), "{op:?}");
-                assert!(!broken.contains("monotonic_reads"), "{op:?}");
+                let violated = &op.reported.violated;
+                assert!(!violated.contains("read_your_writes"), "{op:?}");
+                assert!(!violated.contains("monotonic_reads"), "{op:?}");
             }
             operations += returns.len();
         });

@@ -136,9 +136,9 @@ fn only_operations_that_could_violate_a_guarantee_count() {
 
             let sessions = counts.namespaces[0].all.sessions;
             let position = guarantee as usize;
-            let judged = sessions.reads.judged[position] + sessions.writes.judged[position];
-            assert_eq!(judged, expected, "{guarantee:?}");
-            tested += judged;
+            let checked = sessions.reads.checked[position] + sessions.writes.checked[position];
+            assert_eq!(checked, expected, "{guarantee:?}");
+            tested += checked;
         }
     });
     assert!(tested > 1_000 && untested > 1_000, "{tested}, {untested}");

@@ -84,9 +84,9 @@ fn updates_of_cloudfront_kvs_read_no_old_copy() {
         ",
     );
 
-    let longest = found.figure("update", "latency", "max").value;
+    let longest = found.metric("update", "latency", "max").value;
     assert!(longest < 0.4, "{longest} s");
-    assert_eq!(found.figure("update", "lost_updates", "rate").value, 0.0);
+    assert_eq!(found.metric("update", "lost_updates", "rate").value, 0.0);
 }
 
 /// Scaling Memcache at Facebook, section 4.1: a web server that writes also invalidates its own

@@ -187,11 +187,11 @@ pub(super) fn simulate(tiers: &[Rules], reads_per_second: f64, writes_per_second
 
         reads += 1;
         hits += u32::from(caches[0].servable(now).is_some());
-        let answer = ask(&mut caches, now, current);
+        let response = ask(&mut caches, now, current);
         let second = caches.get(1).and_then(|cache| cache.servable(now));
-        let second_holds_it = second.is_some_and(|entry| entry.version == answer.version);
-        stale += u32::from(answer.version < current);
-        stale_by_second += u32::from(answer.arrived_old && second_holds_it);
+        let second_holds_it = second.is_some_and(|entry| entry.version == response.version);
+        stale += u32::from(response.version < current);
+        stale_by_second += u32::from(response.arrived_old && second_holds_it);
     }
 
     let share = |count: u32| f64::from(count) / f64::from(reads);

@@ -81,7 +81,7 @@ fn a_poll_is_billed_as_a_read_that_no_cache_answered() {
     let found = lab::run(&flags(&pulling("30s"), price));
 
     for (item, expected) in [("reads", 2.592), ("origin_requests", 25.92)] {
-        let cost = found.figure(item, "cost", "per_month").value;
+        let cost = found.metric(item, "cost", "per_month").value;
         assert!((cost - expected).abs() < 1e-9, "{item}: {cost}");
     }
 }

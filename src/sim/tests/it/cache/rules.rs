@@ -195,7 +195,7 @@ fn combined_rules_agree_with_a_naive_simulation() {
         vec![polled, Rules::ttl(10.0)],
     ] {
         let expected = naive::simulate(&tiers, 0.5, 0.05);
-        for caches in arrangements(&tiers) {
+        for caches in setups(&tiers) {
             let found = run(&twenty_keys(&caches, 0.5, 0.05, 600).text());
             agrees_within(0.05, &caches, stale(&found), expected.stale, 0.002);
             let hits = found.read("hit_ratio", "rate");
@@ -205,28 +205,28 @@ fn combined_rules_agree_with_a_naive_simulation() {
 }
 
 /// All ways to give some rules, in their order, to tiers.
-fn arrangements(tiers: &[Rules]) -> Vec<String> {
+fn setups(tiers: &[Rules]) -> Vec<String> {
     let names: &[&[&str]] = match tiers.len() {
         1 => &[&["local"], &["edge"]],
         2 => &[&["local", "edge"], &["local", "upper"], &["edge", "upper"]],
         _ => &[&["local", "edge", "upper"]],
     };
 
-    let mut arrangements = Vec::new();
+    let mut setups = Vec::new();
     for names in names {
         let mut tables = Vec::new();
         for (&name, rules) in names.iter().zip(tiers) {
-            let place = if name == "upper" {
+            let location = if name == "upper" {
                 ", at = ['origin']"
             } else {
                 ""
             };
-            tables.push(format!("cache.{name} = {{ {}{place} }}", rules.text()));
+            tables.push(format!("cache.{name} = {{ {}{location} }}", rules.text()));
         }
-        arrangements.push(tables.join(", "));
+        setups.push(tables.join(", "));
     }
 
-    arrangements
+    setups
 }
 
 fn run_node_and_resolver(ttl_capped: bool) -> Finding {
@@ -271,7 +271,7 @@ fn the_cause_leaves_a_cache_whose_entry_has_expired() {
             (Cause::LocalCache, Cause::UpperCache),
             (Cause::EdgeCache, Cause::UpperCache),
         ];
-        for (caches, (first, second)) in arrangements(&tiers).iter().zip(causes) {
+        for (caches, (first, second)) in setups(&tiers).iter().zip(causes) {
             let found = run(&twenty_keys(caches, 0.1, writes, seconds).text());
             let by_first = expected.stale - expected.stale_by_second;
             let by_second = expected.stale_by_second;

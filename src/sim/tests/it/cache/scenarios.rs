@@ -104,8 +104,8 @@ fn a_location_without_capacity_has_no_hits() {
             let cache = format!("capacity = {{ {limit}, eviction = '{policy}' }}");
             let rows = run(&format!("{text}{cache}")).rows;
             let hit_ratio = |city| {
-                let mut in_city = rows.iter().filter(|it| it.scope().location() == Some(city));
-                let row = in_city.find(|it| it.metric() == MetricName::HitRatio);
+                let mut at_location = rows.iter().filter(|it| it.scope().location() == Some(city));
+                let row = at_location.find(|it| it.metric() == MetricName::HitRatio);
                 row.expect("the city has reads").estimate.value
             };
 

@@ -28,7 +28,7 @@ fn agrees_with(found: &Finding, hits: f64) {
     agrees("misses", found.origin_fraction(), 1.0 - hits);
     agrees(
         "evictions",
-        found.figure("*", "evictions", "rate"),
+        found.metric("*", "evictions", "rate"),
         20.0 * (1.0 - hits),
     );
 }
@@ -55,7 +55,7 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
     let fifo = run(&scenario(10, 0.8, 4, "fifo"));
     agrees_with(&fifo, 0.496_875_636_273_996);
     // The cache fills quickly.
-    assert_eq!(fifo.figure("*", "cache_entries", "mean").value, 4.0);
+    assert_eq!(fifo.metric("*", "cache_entries", "mean").value, 4.0);
 }
 
 /// The cache holds 500 of 10,000 keys; Che's approximation of LRU within 0.003.

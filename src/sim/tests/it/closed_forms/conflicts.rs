@@ -75,7 +75,7 @@ fn updates_are_lost_while_clients_think() {
     agrees("blind", blind_updates(&found), CLASH);
     agrees("kept", kept_updates(&found), 0.625);
 
-    let latency = found.figure("update", "latency", "p99").value;
+    let latency = found.metric("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
     assert_eq!(found.availability("update").value, 1.0);
 }

@@ -18,7 +18,7 @@ fn the_cost_of_misses_matches_the_closed_form() {
     for op in ["*", "origin_requests"] {
         agrees(
             "cost",
-            found.figure(op, "cost", "per_month"),
+            found.metric(op, "cost", "per_month"),
             0.016_129_032_258_064_516 * 2_592.0 - 10.0,
         );
     }

@@ -15,7 +15,7 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 #[ignore = "slow"]
 fn requests_time_out_and_are_retried() {
     assert_retries(
-        &random_answers("1s", "2001s")
+        &random_responses("1s", "2001s")
             .with("timeout = '20ms'")
             .clients("users", "here", RETRYING),
     );
@@ -26,13 +26,13 @@ fn requests_time_out_and_are_retried() {
 #[ignore = "slow"]
 fn clients_time_out_and_retry() {
     let users = format!("{RETRYING}, timeout = '20ms'");
-    assert_retries(&random_answers("1s", "2001s").clients("users", "here", &users));
+    assert_retries(&random_responses("1s", "2001s").clients("users", "here", &users));
 }
 
 const RETRYING: &str = "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
 
 /// The answers of a single replica take an exponential time with mean 10 ms.
-fn random_answers(warmup: &str, duration: &str) -> ScenarioText {
+fn random_responses(warmup: &str, duration: &str) -> ScenarioText {
     scenario()
         .seed(4)
         .times(warmup, duration)
@@ -61,7 +61,7 @@ fn assert_retries(text: &ScenarioText) {
 /// shows that the share is below 1 − 0.05^(1/1000) = 0.3%.
 #[test]
 fn retries_that_never_occurred_have_an_upper_bound() {
-    let text = random_answers("0s", "50s")
+    let text = random_responses("0s", "50s")
         .trials(2)
         .clients(
             "users",
@@ -150,7 +150,7 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
 #[ignore = "slow"]
 fn hedging_after_a_fixed_time_shortens_reads() {
     let users = "arrivals.poisson = '100/s', hedge.after = '10ms'";
-    let found = run(&random_answers("1s", "1001s")
+    let found = run(&random_responses("1s", "1001s")
         .clients("users", "here there", users)
         .text());
     let hedged = (-1.0f64).exp();
@@ -172,7 +172,7 @@ fn hedging_after_a_fixed_time_shortens_reads() {
 #[ignore = "slow"]
 fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
     let users = "arrivals.poisson = '250/s', hedge.after.quantile = 0.95";
-    let found = run(&random_answers("100s", "160s")
+    let found = run(&random_responses("100s", "160s")
         .clients("users", "here there", users)
         .text());
     let noise = (0.05f64 * 0.95 / 25_000.0).sqrt();

@@ -192,14 +192,14 @@ fn a_cold_cache_causes_an_origin_surge() {
     let failed = found.read("error_rate", "unavailable");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
 
-    let surge = found.figure("*", "origin_surge", "mean");
+    let surge = found.metric("*", "origin_surge", "mean");
     assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
 
     // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal
     // to them after 6.9 s.
-    let recovery = found.figure("*", "recovery", "max").value;
+    let recovery = found.metric("*", "recovery", "max").value;
     assert!((2.9..=6.9).contains(&recovery), "{recovery}");
-    assert_eq!(found.figure("*", "recovered", "rate").value, 1.0);
+    assert_eq!(found.metric("*", "recovered", "rate").value, 1.0);
 }
 
 /// The same cold restart, and a harmless fault later, whose baseline contains the surge. The
@@ -211,7 +211,7 @@ fn the_largest_surge_counts() {
         "fault.nothing",
         "what.site-slow = { at = 'edge', added = '1ms' }, start = '200s', for = '1s'",
     );
-    let surge = run(&text.text()).figure("*", "origin_surge", "mean");
+    let surge = run(&text.text()).metric("*", "origin_surge", "mean");
     assert!(surge.value > 1.4, "{surge:?}");
 }
 
@@ -232,7 +232,7 @@ fn a_fault_without_extra_requests_causes_no_surge() {
         );
 
     let found = run(&text.text());
-    let surge = found.figure("*", "origin_surge", "mean");
+    let surge = found.metric("*", "origin_surge", "mean");
     let (lo, hi) = surge.interval.unwrap();
     assert!(lo < 1.0 && 1.0 < hi && hi - lo < 0.06, "{surge:?}");
 }

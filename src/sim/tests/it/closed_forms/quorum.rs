@@ -42,11 +42,11 @@ impl Quorum<'_> {
         let found = run(&text.text());
         agrees(
             "mean",
-            millis(found.figure(operation, "latency", "mean")),
+            millis(found.metric(operation, "latency", "mean")),
             mean,
         );
         for &(stat, expected) in percentiles {
-            let latency = millis(found.figure(operation, "latency", stat));
+            let latency = millis(found.metric(operation, "latency", stat));
             agrees_in_resolution(stat, latency, expected);
         }
     }
@@ -122,7 +122,7 @@ fn the_third_of_five_exponential() {
 }
 
 /// Each replica has its own log-normal delay.
-fn lognormal_answers(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
+fn lognormal_responses(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
     let mut links = Vec::new();
     for (replica, (median, sigma)) in (1..).zip(medians_and_sigmas) {
         let delay = format!("lognormal = {{ median = '{median}ms', sigma = {sigma} }}");
@@ -147,7 +147,7 @@ fn the_third_of_five_that_differ() {
         operation: "read",
         k: 3,
         n: 5,
-        network: &lognormal_answers("read_response", &trips),
+        network: &lognormal_responses("read_response", &trips),
         operations: 1_000_000,
     };
     let percentiles = [
@@ -167,7 +167,7 @@ fn the_second_of_three_that_differ() {
         operation: "write",
         k: 2,
         n: 3,
-        network: &lognormal_answers("write_ack", &trips),
+        network: &lognormal_responses("write_ack", &trips),
         operations: 1_000_000,
     };
     let percentiles = [

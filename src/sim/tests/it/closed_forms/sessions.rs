@@ -121,7 +121,7 @@ fn monotonic_reads_fail_at_random_quorums() {
         .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
 
     let scenario = load(&text.text());
-    let counts: Vec<(u64, u64)> = (0..20).map(|trial| went_back(&scenario, trial)).collect();
+    let counts: Vec<(u64, u64)> = (0..20).map(|trial| regressed(&scenario, trial)).collect();
     agrees(
         "monotonic reads",
         stats::share(&counts, u64::MAX).expect("there are reads"),
@@ -130,16 +130,16 @@ fn monotonic_reads_fail_at_random_quorums() {
 }
 
 /// Among reads that follow a read of the newest version: those that return an older one, and all.
-fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
+fn regressed(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
-    let broken = history.violations();
+    let violated = history.violations();
     let History { records, .. } = history;
 
     let mut newest = 0;
     let mut knows_newest = false;
     let mut older = 0;
     let mut all = 0;
-    for (record, broken) in records.iter().zip(broken) {
+    for (record, violated) in records.iter().zip(violated) {
         if record.writes() {
             newest = record.version().number();
             continue;
@@ -147,7 +147,7 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
 
         if knows_newest {
             all += 1;
-            if broken.contains(Guarantee::MonotonicReads) {
+            if violated.contains(Guarantee::MonotonicReads) {
                 older += 1;
             }
         }

@@ -39,17 +39,17 @@ fn assert_instant_fetches(known: &Known) {
     let found = run(&text.text());
     found.assert_reads("stale_rate", "rate", known.stale);
 
-    let judged = |tally: &NamespaceTally| tally.all.op(OpKind::Read).judged;
-    let of_hits = found.share(|tally| (judged(tally).stale, tally.all.first.hits));
+    let checked = |tally: &NamespaceTally| tally.all.op(OpKind::Read).checked;
+    let of_hits = found.share(|tally| (checked(tally).stale, tally.all.first.hits));
     agrees("stale of hits", of_hits, known.stale_of_hits);
     found.assert_reads("hit_ratio", "rate", known.hit);
     found.assert_reads("behind", "mean", known.mean_lag);
 
-    let of_hits = found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, tally.all.first.hits));
+    let of_hits = found.ratio(|tally| (checked(tally).overdue as f64 / 1e9, tally.all.first.hits));
     agrees("mean overdue of hits", of_hits, known.mean_overdue_of_hits);
     agrees(
         "mean overdue of stale",
-        found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, judged(tally).stale)),
+        found.ratio(|tally| (checked(tally).overdue as f64 / 1e9, checked(tally).stale)),
         known.mean_overdue_of_stale,
     );
 

@@ -36,14 +36,14 @@ impl StalenessWindow {
 /// Asserts that the truth lies in the interval, widened to twice its size, and that the interval is
 /// narrow enough to tell.
 #[track_caller]
-fn assert_covers(estimate: Estimate, truth: f64) {
+fn assert_covers(estimate: Estimate, true_value: f64) {
     let (low, high) = estimate.interval.expect("there are enough writes");
     let margin = (high - low) / 2.0;
 
-    assert!(margin < 0.3 * truth, "{estimate:?} says little");
+    assert!(margin < 0.3 * true_value, "{estimate:?} says little");
     assert!(
-        (low - margin..=high + margin).contains(&truth),
-        "{estimate:?} instead of {truth}"
+        (low - margin..=high + margin).contains(&true_value),
+        "{estimate:?} instead of {true_value}"
     );
 }
 
@@ -224,7 +224,7 @@ fn reads_alone_give_a_maximum() {
 
 /// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
 #[test]
-fn the_place_of_a_read_back_counts() {
+fn the_location_of_a_read_back_counts() {
     let text = r#"
         trials = 3
         duration = "70s"

@@ -416,8 +416,8 @@ fn assert_phases_add_up(trial: &Observations, measured: Duration) -> u64 {
                 assert_eq!(sum.answered, whole.latency.count(), "{kind:?}");
                 assert_eq!(latency, whole.latency.sum(), "{kind:?}");
                 assert_eq!(sum.failed, whole.failed, "{kind:?}");
-                assert_eq!(sum.stale.hits, whole.judged.stale, "{kind:?}");
-                assert_eq!(sum.stale.of, whole.judged.reads, "{kind:?}");
+                assert_eq!(sum.stale.hits, whole.checked.stale, "{kind:?}");
+                assert_eq!(sum.stale.of, whole.checked.reads, "{kind:?}");
                 during += stages[Stage::During as usize]
                     .outcomes(None, kind)
                     .started();

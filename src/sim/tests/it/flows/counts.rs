@@ -1,6 +1,6 @@
 //! Reads the raw counts of flows, and compares them with expected values.
 
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_sim::counters::{FlowTally, Merge, Observations, StepTally};
 use edgelag_stats::{self as stats};
 use edgelag_test_support::lab::agrees_within;
@@ -33,13 +33,13 @@ pub(super) fn begun(trial: &Observations) -> u64 {
 }
 
 /// How many of the last flow broke for this cause.
-pub(super) fn broken(trial: &Observations, cause: Break) -> u64 {
-    last_flow(trial).outcomes().broken[cause as usize]
+pub(super) fn failed(trial: &Observations, cause: FlowFailure) -> u64 {
+    last_flow(trial).outcomes().failed[cause as usize]
 }
 
 /// How many of the last flow broke for any cause.
-pub(super) fn all_broken(trial: &Observations) -> u64 {
-    last_flow(trial).outcomes().all_broken()
+pub(super) fn all_failed(trial: &Observations) -> u64 {
+    last_flow(trial).outcomes().all_failed()
 }
 
 /// Asserts that the ratio of two counts agrees with a value within four standard errors of the 20

@@ -3,13 +3,13 @@
 use indoc::{formatdoc, indoc};
 
 use edgelag_experiment::summarize;
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
 use edgelag_test_support::lab::{FindByName, load, rows, trial, trials};
 
-use super::counts::{MS, all_broken, assert_ratio, begun, broken, last_flow, pooled_last_step};
+use super::counts::{MS, all_failed, assert_ratio, begun, failed, last_flow, pooled_last_step};
 
 /// A namespace with one replica in IAD, which answers its neighbors at once.
 fn store(name: &str, keys: u32, more: &str) -> String {
@@ -88,8 +88,8 @@ fn a_deleted_file_breaks_the_views_of_old_pages() {
         let trials = two_keys("", &cache, rate, &format!("keep = '{keep}s'"));
 
         assert_ratio("too new", &trials, late_reads(rate, ttl, keep), |trial| {
-            assert_eq!(all_broken(trial), broken(trial, Break::TooNew));
-            (all_broken(trial), changes(trial))
+            assert_eq!(all_failed(trial), failed(trial, FlowFailure::TooNew));
+            (all_failed(trial), changes(trial))
         });
     }
 }
@@ -106,7 +106,7 @@ fn a_rotated_key_is_missed_unless_it_is_named() {
         assert_too_old_per_change(&trials, late_reads(rate, ttl, 0.0));
 
         let named = two_keys(&cache, "", rate, "requires = 'at-least', by_version = true");
-        assert_eq!(pooled_last_step(&named).broken, [0; 4]);
+        assert_eq!(pooled_last_step(&named).failed, [0; 4]);
     }
 }
 
@@ -153,7 +153,7 @@ fn keys_with_independent_phases_mix() {
 
         let trials = trials(&pages(m, 1, &[readers_of("page"), readers_of("data")]));
         assert_ratio("mixed", &trials, expected, |trial| {
-            (all_broken(trial), begun(trial))
+            (all_failed(trial), begun(trial))
         });
     }
 }
@@ -167,7 +167,7 @@ fn keys_that_are_only_read_together_never_mix() {
         let trial = trial(&text.replace("trials = 20", "trials = 1"));
 
         assert!(trial.namespaces[0].overdue.count() > 20, "reads are stale");
-        assert_eq!(all_broken(&trial), 0, "{text}");
+        assert_eq!(all_failed(&trial), 0, "{text}");
     }
 
     // The same within one namespace, whose keys differ in popularity.
@@ -182,7 +182,7 @@ fn keys_that_are_only_read_together_never_mix() {
         clients("visitors", "IAD", "poisson = '100/s'", read),
     ];
     let trials = trials(&scenario(2, 8, &tables));
-    assert_eq!(pooled_last_step(&trials).broken, [0; 4]);
+    assert_eq!(pooled_last_step(&trials).failed, [0; 4]);
 }
 
 /// So many keys that a flow hardly ever meets another.
@@ -208,7 +208,7 @@ fn jobs(db: &str, write: &str, read: &str) -> Vec<Observations> {
 #[track_caller]
 fn assert_missed_writes(trials: &[Observations], expected: f64) {
     assert_ratio("own missed", trials, expected, |trial| {
-        (broken(trial, Break::ReadYourWrites), begun(trial))
+        (failed(trial, FlowFailure::ReadYourWrites), begun(trial))
     });
 }
 
@@ -283,7 +283,7 @@ fn visits(stores: String, first: &str, second: &str, gap: f64) -> Vec<Observatio
 #[track_caller]
 fn assert_too_old_per_change(trials: &[Observations], expected: f64) {
     assert_ratio("too old", trials, expected, |trial| {
-        (broken(trial, Break::TooOld), changes(trial))
+        (failed(trial, FlowFailure::TooOld), changes(trial))
     });
 }
 
@@ -311,7 +311,7 @@ fn a_later_write_overtakes_an_earlier_one_without_a_common_log() {
     assert_too_old_per_change(&two_logs, 0.5);
 
     let one_log = visits(lagging_store("db", 2, &in_log), archive, index, 0.0);
-    assert_eq!(pooled_last_step(&one_log).broken, [0; 4]);
+    assert_eq!(pooled_last_step(&one_log).failed, [0; 4]);
 }
 
 /// A search index receives the changes of a database after an exponential lag with a mean of 1 s.
@@ -359,8 +359,8 @@ fn a_flow_ends_at_its_first_failed_step() {
         for step in 0..3_u8 {
             let expected = (1.0 - fails).powi(i32::from(step)) * fails;
             assert_ratio("failed", &trials, expected, |trial| {
-                let broken = last_flow(trial).steps[usize::from(step)].broken;
-                (broken[Break::Error as usize], begun(trial))
+                let failed = last_flow(trial).steps[usize::from(step)].failed;
+                (failed[FlowFailure::Error as usize], begun(trial))
             });
         }
     }

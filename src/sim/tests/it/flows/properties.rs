@@ -1,13 +1,13 @@
 //! Properties of flows, over random scenarios.
 
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_sim::counters::{FlowTally, Observations};
 use edgelag_stats::Histogram;
 use edgelag_test_support::generator::part::{Part, fields, set};
 use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
 use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios};
 
-use super::counts::{all_broken, begun, broken, last_flow};
+use super::counts::{all_failed, begun, failed, last_flow};
 
 /// Adds the clients `name`, after all others.
 fn with_clients(sample: &Sample, name: &str, settings: &str) -> Sample {
@@ -71,7 +71,7 @@ fn followers_that_answer(context: &Context) -> Part {
 #[test]
 #[ignore = "slow"]
 fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
-    let mut broken_without_log = 0;
+    let mut failed_without_log = 0;
     let scenarios = Scenarios::any_policy()
         .policies(&[backups_with_log, followers_that_answer])
         .replace("namespace.kv.keys", fields("count = 2"));
@@ -87,14 +87,14 @@ fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
         );
         let sample = with_clients(sample, "deploy", writer);
         let sample = with_clients(&sample, "visitors", &readers);
-        assert_eq!(broken(&sample.trial(), Break::TooOld), 0);
+        assert_eq!(failed(&sample.trial(), FlowFailure::TooOld), 0);
 
         let fan_out = "namespace.kv.replication.primary-backup.fan_out";
         if sample.has(fan_out) {
-            broken_without_log += broken(&sample.without(fan_out).trial(), Break::TooOld);
+            failed_without_log += failed(&sample.without(fan_out).trial(), FlowFailure::TooOld);
         }
     });
-    assert!(broken_without_log > 100, "only {broken_without_log} broke");
+    assert!(failed_without_log > 100, "only {failed_without_log} broke");
 }
 
 /// The times of flows that read this number of keys at once.
@@ -143,16 +143,16 @@ fn assert_counts_add_up(tally: &FlowTally) {
     assert_eq!(tally.time.count(), outcomes.intact);
     assert_eq!(tally.retries.iter().sum::<u64>(), outcomes.intact);
 
-    for cause in Break::ALL {
-        let at_steps = tally.steps.iter().map(|step| step.broken[cause as usize]);
-        assert_eq!(at_steps.sum::<u64>(), outcomes.broken[cause as usize]);
+    for cause in FlowFailure::ALL {
+        let at_steps = tally.steps.iter().map(|step| step.failed[cause as usize]);
+        assert_eq!(at_steps.sum::<u64>(), outcomes.failed[cause as usize]);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn each_flow_that_begins_ends_intact_or_broken() {
-    let mut causes = [0; Break::ALL.len()];
+fn each_flow_that_begins_ends_intact_or_failed() {
+    let mut causes = [0; FlowFailure::ALL.len()];
     let scenarios = troubled()
         .always(Feature::Flows)
         .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
@@ -171,7 +171,7 @@ fn each_flow_that_begins_ends_intact_or_broken() {
             if flow.name == "visitors" {
                 assert_eq!(tally.outcomes().count(), regular.regular_operations());
             }
-            for (sum, count) in causes.iter_mut().zip(tally.outcomes().broken) {
+            for (sum, count) in causes.iter_mut().zip(tally.outcomes().failed) {
                 *sum += count;
             }
         }
@@ -224,8 +224,8 @@ fn a_longer_keep_only_saves_flows() {
         let long = read_twice(sample, keep);
         assert_eq!(short.fingerprint, long.fingerprint);
 
-        assert!(all_broken(&long) <= all_broken(&short));
-        saved += all_broken(&short) - all_broken(&long);
+        assert!(all_failed(&long) <= all_failed(&short));
+        saved += all_failed(&short) - all_failed(&long);
     });
     assert!(saved > 300, "only {saved} were saved");
 }
@@ -247,8 +247,8 @@ fn stores_with_fresh_reads_never_miss_an_own_write() {
         let steps = format!("{{ {op} = 'kv' }}, {{ read = 'kv', at = ['SIN', 'GRU'] }}");
         let trial = with_flow(sample, &steps).trial();
 
-        assert_eq!(all_broken(&trial), broken(&trial, Break::Error));
-        intact += begun(&trial) - all_broken(&trial);
+        assert_eq!(all_failed(&trial), failed(&trial, FlowFailure::Error));
+        intact += begun(&trial) - all_failed(&trial);
     });
     assert!(intact > 5_000, "only {intact} were intact");
 }

@@ -1,11 +1,11 @@
 //! Which version a read requires when changes overlap, keys vanish, or steps have several keys.
 
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_test_support::fixtures::flows::client;
 use edgelag_test_support::lab;
 
 /// The share of the last client's flows that break for a cause. `more` has further tables.
-fn share(cause: Break, keys: u32, more: &str) -> f64 {
+fn share(cause: FlowFailure, keys: u32, more: &str) -> f64 {
     let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
     let text = format!(
         "duration = '10min'
@@ -16,7 +16,7 @@ fn share(cause: Break, keys: u32, more: &str) -> f64 {
 
     let outcomes = lab::trial(&text).flows.last().unwrap().outcomes();
     assert!(outcomes.count() > 50);
-    outcomes.broken[cause as usize] as f64 / outcomes.count() as f64
+    outcomes.failed[cause as usize] as f64 / outcomes.count() as f64
 }
 
 fn visitors(second: &str) -> String {
@@ -30,7 +30,7 @@ fn changes_that_overtake_one_another_leave_no_key_behind() {
     let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
     let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("requires = 'at-least'");
 
-    assert!(share(Break::TooOld, 1, &tables) <= 0.0);
+    assert!(share(FlowFailure::TooOld, 1, &tables) <= 0.0);
 }
 
 /// `b` is gone for 45 of every 60 s, of which `keep` covers a part. The first change comes within
@@ -42,7 +42,7 @@ fn a_deleted_key_is_gone_after_it_was_kept() {
     for (keep, expected) in [(0, 0.75), (30, 0.25)] {
         let tables =
             client("deploy", "every = '60s'", steps) + &visitors(&format!("keep = '{keep}s'"));
-        let gone = share(Break::TooNew, 1, &tables) / expected;
+        let gone = share(FlowFailure::TooNew, 1, &tables) / expected;
         assert!((0.85..1.1).contains(&gone), "{keep} {gone}");
     }
 }
@@ -53,7 +53,7 @@ fn an_expired_value_is_not_the_same_but_at_least_as_new() {
         let steps =
             format!("{{ write = 'a' }}, {{ read = 'a', after = '2s', requires = '{requires}' }}");
         let tables = client("users", "every = '5s'", &steps) + "expires.constant = '1s'";
-        assert!((share(Break::TooNew, 1, &tables) - expected).abs() < 1e-9);
+        assert!((share(FlowFailure::TooNew, 1, &tables) - expected).abs() < 1e-9);
     }
 }
 
@@ -64,14 +64,20 @@ fn a_change_links_only_the_items_that_both_steps_write() {
     let steps = "{ write = 'a' }, { write = 'b', keys = 20 }";
     let tables = client("deploy", "poisson = '1/s'", steps) + &visitors("");
 
-    assert!(share(Break::TooNew, 1_000, &tables) <= 0.0);
+    assert!(share(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
 }
 
 #[test]
 fn a_key_that_is_drawn_twice_does_not_replace_itself() {
     let steps = "{ write = 'a', keys = 20 }, { read = 'a', keys = 20, requires = 'same' }";
 
-    assert!(share(Break::TooNew, 100, &client("users", "every = '5s'", steps)) <= 0.0);
+    assert!(
+        share(
+            FlowFailure::TooNew,
+            100,
+            &client("users", "every = '5s'", steps)
+        ) <= 0.0
+    );
 }
 
 /// FRA has no write for a minute, so every last read misses it.
@@ -88,6 +94,6 @@ fn a_read_in_between_does_not_relieve_a_flow_of_its_own_write() {
             "{{ write = 'db' }}, {{ read = 'db'{between} }}, {{ read = 'db', at = 'FRA' }}"
         );
         let tables = lagging.to_owned() + &client("users", "every = '5s'", &steps);
-        assert!(share(Break::ReadYourWrites, 1, &tables) >= 1.0);
+        assert!(share(FlowFailure::ReadYourWrites, 1, &tables) >= 1.0);
     }
 }

@@ -5,7 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_test_support::lab;
 
 /// The share of broken visits over short trials, in which the start decides.
-fn broken_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
+fn failed_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
     let text = formatdoc! {"
         duration = '3min'
         start = '{start}'
@@ -21,7 +21,7 @@ fn broken_share(start: &str, namespaces: &str, first: &str, second: &str, more: 
         {more}"};
 
     let outcomes = lab::trial(&text).flows[1].outcomes();
-    outcomes.all_broken() as f64 / outcomes.count() as f64
+    outcomes.all_failed() as f64 / outcomes.count() as f64
 }
 
 fn namespace(name: &str, keys: u32) -> String {
@@ -40,8 +40,8 @@ fn keys_that_are_only_read_together_never_mix() {
     let one = namespace("a", 100);
 
     for start in ["stationary", "cold"] {
-        assert!(broken_share(start, &two, "'a'", "'b'", "") <= 0.0);
-        assert!(broken_share(start, &one, "'a', key = 'x'", "'a', key = 'y'", "") <= 0.0);
+        assert!(failed_share(start, &two, "'a'", "'b'", "") <= 0.0);
+        assert!(failed_share(start, &one, "'a', key = 'x'", "'a', key = 'y'", "") <= 0.0);
     }
 }
 
@@ -56,6 +56,6 @@ fn keys_that_are_also_read_alone_have_independent_ages() {
         namespace = 'a'
         reads = '100/s'"};
 
-    let share = broken_share("stationary", &two, "'a'", "'b'", alone);
+    let share = failed_share("stationary", &two, "'a'", "'b'", alone);
     assert!((share - 0.304).abs() < 0.1, "{share}");
 }

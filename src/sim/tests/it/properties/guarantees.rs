@@ -65,7 +65,7 @@ fn longest_overdue(outcome: &CaseTrials, row: &Row) -> u64 {
         .unwrap();
 
     let tally = &outcome.trials[0].namespaces[position].all;
-    let of_kinds = [OpKind::Read, OpKind::Update].map(|kind| tally.op(kind).judged.max_overdue);
+    let of_kinds = [OpKind::Read, OpKind::Update].map(|kind| tally.op(kind).checked.max_overdue);
     of_kinds.into_iter().max().unwrap()
 }
 

@@ -176,9 +176,9 @@ fn probes_do_not_trigger_read_repair() {
     let mut stale = 0;
     for trial in trials(&REPAIRED.replace("POLICY", READ_REPAIR)) {
         assert!(answered_probes(&trial) > 0);
-        let judged = trial.namespaces[0].all.op(OpKind::Read).judged;
-        reads += judged.reads;
-        stale += judged.stale;
+        let checked = trial.namespaces[0].all.op(OpKind::Read).checked;
+        reads += checked.reads;
+        stale += checked.stale;
     }
 
     let rate = stale as f64 / reads as f64;

@@ -29,7 +29,8 @@ fn the_maximum_is_above_each_stale_read_and_each_percentile() {
         for trial in &outcomes[0].trials {
             let tally = &trial.namespaces[0];
             oldest_read = oldest_read.max(tally.overdue.max().unwrap_or(0));
-            is_read_and_written |= tally.commits > 0 && tally.all.op(OpKind::Read).judged.reads > 0;
+            is_read_and_written |=
+                tally.commits > 0 && tally.all.op(OpKind::Read).checked.reads > 0;
         }
         if !is_read_and_written && oldest_read == 0 {
             return;
@@ -73,8 +74,8 @@ fn check_windows(sample: &Sample) -> usize {
                     if merges {
                         staleness.first_missed == write.committed
                     } else {
-                        order.place(write.key, read.version())
-                            < order.place(write.key, write.version)
+                        order.ordinal(write.key, read.version())
+                            < order.ordinal(write.key, write.version)
                     }
                 });
                 if !misses || read.namespace != namespace || read.key != write.key {

@@ -28,8 +28,8 @@ const T_99995: f64 = 4.346;
 /// Asserts that the difference from the recorded result lies within its 99.99% interval. There are
 /// more than a hundred comparisons, so one in ten random seeds would fail at 99.9%.
 fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
-    for &Recorded(figure, mean, half_width) in recorded {
-        let estimate = estimate(found, figure);
+    for &Recorded(metric, mean, half_width) in recorded {
+        let estimate = estimate(found, metric);
         let here = if estimate.interval.is_some() {
             standard_error(&estimate)
         } else {
@@ -37,9 +37,9 @@ fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
         };
         let there = half_width / T_975;
         let off = estimate.value - mean;
-        let within = T_99995 * here.hypot(there) + resolution(figure) * mean;
+        let within = T_99995 * here.hypot(there) + resolution(metric) * mean;
         let comparison = format!(
-            "{setting} {figure}: {:.7} for {mean:.7}, {off:+.2e} of {within:.2e}",
+            "{setting} {metric}: {:.7} for {mean:.7}, {off:+.2e} of {within:.2e}",
             estimate.value
         );
         println!("{comparison}");
@@ -47,17 +47,17 @@ fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
     }
 }
 
-fn resolution(figure: &str) -> f64 {
-    if figure.contains("_p") {
+fn resolution(metric: &str) -> f64 {
+    if metric.contains("_p") {
         RESOLUTION
     } else {
         0.0
     }
 }
 
-fn estimate(found: &Finding, figure: &str) -> Estimate {
+fn estimate(found: &Finding, metric: &str) -> Estimate {
     let behind = |k: usize| found.share(|tally| (tally.all.behind_by(k), reads(tally)));
-    match figure {
+    match metric {
         // Events that never occurred have the value 0 and a bound in both programs.
         "stale_rate" if found.read("stale_rate", "rate").value == 0.0 => Estimate {
             interval: None,
@@ -67,7 +67,7 @@ fn estimate(found: &Finding, figure: &str) -> Estimate {
         "mean_k" => found.read("behind", "mean"),
         "mean_delta_ms" => found.ratio(|tally| {
             (
-                tally.all.op(OpKind::Read).judged.overdue as f64 / 1e6,
+                tally.all.op(OpKind::Read).checked.overdue as f64 / 1e6,
                 reads(tally),
             )
         }),

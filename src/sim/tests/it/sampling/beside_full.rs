@@ -5,9 +5,9 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use edgelag_base::{KeyId, Time};
-use edgelag_experiment::{self as experiment, FigureValue, Figures, Missing, Summary};
+use edgelag_experiment::{self as experiment, CaseMetrics, MetricValue, Missing, Summary};
 use edgelag_model::case::{
-    Case, Cities, Figure, Measure, MetricName, Period, Sample, Selection, Stat,
+    Case, LocationFilter, Measure, Metric, MetricName, Period, Sample, Selection, Stat,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
@@ -24,15 +24,15 @@ const MOST_EXCESS: f64 = 1.5;
 /// A difference of this many joint margins is no chance: it has over five standard errors.
 const GROSS: f64 = 2.5;
 /// About this many figures miss together, such as the hits of a run, of a phase and of a city.
-const RELATED_FIGURES: f64 = 3.0;
+const RELATED_METRICS: f64 = 3.0;
 /// A maximum that is not shown as "at least" may be too low by this share.
 const SLACK_OF_MAXIMA: f64 = 0.2;
 
 /// One figure of one scenario.
 struct Pair {
     name: String,
-    full: FigureValue,
-    sampled: FigureValue,
+    full: MetricValue,
+    sampled: MetricValue,
 }
 
 impl Pair {
@@ -66,7 +66,7 @@ impl fmt::Display for Pair {
 }
 
 /// What the answer claims about the truth: an interval, or for a maximum what it leaves open.
-fn range(value: &FigureValue) -> RangeInclusive<f64> {
+fn range(value: &MetricValue) -> RangeInclusive<f64> {
     match value.estimate.interval {
         Some((low, high)) => low..=high,
         None => value.value()..=value.value() * (1.0 + SLACK_OF_MAXIMA),
@@ -81,37 +81,39 @@ fn selections(case: &Case) -> Vec<(String, Selection)> {
         .expect("clients are somewhere");
     let city = &case.locations[*last].name;
     let others = [
-        Figure::Staleness(Stat::P50),
-        Figure::Staleness(Stat::P99),
-        Figure::WRITE_P50,
-        Figure::FLOW_P50,
-        Figure::FLOW_P99,
-        Figure::FlowRetries,
-        Figure::LongestOutage,
-        Figure::WaitingReads,
-        Figure::PrimaryReads,
-        Figure::Throughput,
-        Figure::Other(Measure::rate(OpKind::Read, MetricName::Polls)),
-        Figure::Other(Measure::rate(
+        Metric::Staleness(Stat::P50),
+        Metric::Staleness(Stat::P99),
+        Metric::WRITE_P50,
+        Metric::FLOW_P50,
+        Metric::FLOW_P99,
+        Metric::FlowRetries,
+        Metric::LongestOutage,
+        Metric::WaitingReads,
+        Metric::PrimaryReads,
+        Metric::Throughput,
+        Metric::Other(Measure::rate(OpKind::Read, MetricName::Polls)),
+        Metric::Other(Measure::rate(
             OpKind::Read,
             MetricName::MonotonicReadsViolations,
         )),
     ];
-    let main = Figure::DEFAULTS
+    let main = Metric::DEFAULTS
         .into_iter()
         .filter(|it| it.harm().is_none())
         .chain(others);
 
     let mut all = Vec::new();
-    for figure in Figure::all().filter(|it| it.harm().is_some()).chain(main) {
-        let whole_run = Selection::new(figure).in_period(Period::WholeRun);
-        let in_city = whole_run.clone().in_cities(Cities::One(city.clone()));
-        all.push((figure.name(), whole_run));
-        all.push((format!("{} in {city}", figure.name()), in_city));
+    for metric in Metric::all().filter(|it| it.harm().is_some()).chain(main) {
+        let whole_run = Selection::new(metric).in_period(Period::WholeRun);
+        let at_location = whole_run
+            .clone()
+            .at_locations(LocationFilter::One(city.clone()));
+        all.push((metric.name(), whole_run));
+        all.push((format!("{} in {city}", metric.name()), at_location));
 
         for period in [Period::Before, Period::During, Period::After] {
-            let name = format!("{} {period:?}", figure.name());
-            all.push((name, Selection::new(figure).in_period(period)));
+            let name = format!("{} {period:?}", metric.name());
+            all.push((name, Selection::new(metric).in_period(period)));
         }
     }
 
@@ -200,10 +202,10 @@ impl Findings {
 
         let full_summary = summary_of(&full);
         let sampled_summary = summary_of(&sampled);
-        let of_full = Figures::new(&full, &full_summary.cases()[0]);
-        let of_sample = Figures::new(&sampled, &sampled_summary.cases()[0]);
-        for (figure, selection) in selections(&full) {
-            let name = format!("{name}, {figure}");
+        let of_full = CaseMetrics::new(&full, &full_summary.cases()[0]);
+        let of_sample = CaseMetrics::new(&sampled, &sampled_summary.cases()[0]);
+        for (metric, selection) in selections(&full) {
+            let name = format!("{name}, {metric}");
             self.add(name, of_full.get(&selection), of_sample.get(&selection));
         }
     }
@@ -211,8 +213,8 @@ impl Findings {
     fn add(
         &mut self,
         name: String,
-        full: Result<FigureValue, Missing>,
-        sampled: Result<FigureValue, Missing>,
+        full: Result<MetricValue, Missing>,
+        sampled: Result<MetricValue, Missing>,
     ) {
         match (full, sampled) {
             // Equal constants, such as no failures, would only make the misses look fewer.
@@ -224,8 +226,8 @@ impl Findings {
             }),
             (Err(_), Err(_)) => {}
             (full, sampled) => {
-                let full = full.map(|figure| figure.value());
-                let sampled = sampled.map(|figure| figure.value());
+                let full = full.map(|metric| metric.value());
+                let sampled = sampled.map(|metric| metric.value());
                 self.faults
                     .push(format!("{name}: full {full:?}, sampled {sampled:?}"));
             }
@@ -257,7 +259,7 @@ fn assert_group_agrees(group: &str) {
     }
 
     let count = pairs.len() as f64;
-    let allowed = 0.05 * count + 3.0 * (RELATED_FIGURES * 0.0475 * count).sqrt();
+    let allowed = 0.05 * count + 3.0 * (RELATED_METRICS * 0.0475 * count).sqrt();
     println!("{group}: {misses} of {count} figures miss");
     assert!(faults.is_empty(), "{faults:#?}");
     assert!(f64::from(misses) <= allowed, "{misses} of {count} miss");

@@ -69,7 +69,7 @@ fn writes_wait_for_those_of_absent_keys() {
         let runs = Comparison::run(&log(replication), 6_000);
         for op in ["write", "read"] {
             let what = format!("{replication}: {op}");
-            runs.assert_alike(&what, SLACK, |run| run.figure(op, "latency", "mean"));
+            runs.assert_alike(&what, SLACK, |run| run.metric(op, "latency", "mean"));
         }
     }
 }
@@ -191,7 +191,7 @@ fn error_of(text: &str) -> String {
 }
 
 #[test]
-fn a_sample_with_an_obstacle_is_refused_with_its_place_and_a_fix() {
+fn a_sample_with_an_obstacle_is_refused_with_its_location_and_a_fix() {
     assert_has(
         &error_of(&large(SAMPLED_HOUR, ETCD, "")),
         &[

@@ -39,7 +39,7 @@ fn the_margin_covers_retries() {
         client.users.reads = '10/s'
         client.users.updates = '8/s'";
     compare("2h", of_updates)
-        .assert_alike("latency", 0.0, |it| it.figure("update", "latency", "mean"));
+        .assert_alike("latency", 0.0, |it| it.metric("update", "latency", "mean"));
 }
 
 #[test]
@@ -123,9 +123,9 @@ fn keys_enter_a_window_with_the_values_of_a_long_run() {
         client.users.writes = '0.5/s'
         client.users.expires = '1h'
         client.users.day.sine = { peak = '20h', night = 0.05 }";
-    let in_one_city = scenario("24h", daily_expiry).replace("'SJC', ", "");
+    let at_one_location = scenario("24h", daily_expiry).replace("'SJC', ", "");
 
-    for text in [scenario("2h", later_step), in_one_city] {
+    for text in [scenario("2h", later_step), at_one_location] {
         Comparison::run(&text, 20_000)
             .assert_alike("not found", 0.0, |it| it.read("not_found", "rate"));
     }

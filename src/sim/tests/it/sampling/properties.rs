@@ -12,8 +12,8 @@ fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
     let failed: u64 = reads.failed.iter().sum();
     [
         ("reads", reads.started() as f64),
-        ("stale reads", reads.judged.stale as f64),
-        ("missed versions", reads.judged.behind as f64),
+        ("stale reads", reads.checked.stale as f64),
+        ("missed versions", reads.checked.behind as f64),
         ("failed reads", failed as f64),
         ("latency", reads.latency.sum() as f64),
         ("hits", tally.all.first.hits as f64),

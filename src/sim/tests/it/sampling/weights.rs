@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use indoc::formatdoc;
 
 use edgelag_base::Failure;
-use edgelag_model::case::{Break, Case, MetricName};
+use edgelag_model::case::{Case, FlowFailure, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{
     FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
@@ -95,7 +95,7 @@ fn assert_weights_repeat_counts(case: &Case, seen: &mut BTreeSet<&'static str>) 
 fn assert_no_maximum(tally: &NamespaceTally) {
     for kind in OpKind::ALL {
         assert_eq!(tally.all.op(kind).latency.max(), None);
-        assert_eq!(tally.all.op(kind).judged.max_overdue, 0);
+        assert_eq!(tally.all.op(kind).checked.max_overdue, 0);
     }
     assert_eq!(tally.all.max_versions_behind(), 0);
     assert_eq!(tally.siblings.map(|siblings| siblings.most), [0, 0]);
@@ -129,11 +129,11 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 15] {
         ("siblings", kv.siblings[0].several > 0),
         (
             "steps back",
-            kv.all.sessions.reads.broken[Guarantee::MonotonicReads as usize] > 0,
+            kv.all.sessions.reads.violated[Guarantee::MonotonicReads as usize] > 0,
         ),
         (
             "broken flows",
-            flows.any(|flows| flows.broken[Break::TooOld as usize] > 0),
+            flows.any(|flows| flows.failed[FlowFailure::TooOld as usize] > 0),
         ),
     ]
 }
@@ -329,10 +329,10 @@ fn a_window_is_spread_over_the_slices_of_its_period() {
 
     let locations = kv.locations.iter().flatten().map(Box::as_ref);
     for tally in locations.chain([&kv.all]) {
-        let judged = tally.op(OpKind::Read).judged;
+        let checked = tally.op(OpKind::Read).checked;
         let slices = &tally.timeline;
-        assert_sixtieths("reads", &slices.map(|it| it.stale.of), judged.reads);
-        assert_sixtieths("stale", &slices.map(|it| it.stale.hits), judged.stale);
+        assert_sixtieths("reads", &slices.map(|it| it.stale.of), checked.reads);
+        assert_sixtieths("stale", &slices.map(|it| it.stale.hits), checked.stale);
         assert_sixtieths("hits", &slices.map(|it| it.first.hits), tally.first.hits);
     }
 

@@ -405,8 +405,8 @@ fn lags_move_with_their_replicas() {
         ("GRU,SYD,NRT", &[false, false, true][..]),
         ("GRU,SYD", &[false, false]),
     ] {
-        let places: Vec<String> = regions.split(',').map(String::from).collect();
-        let settings = [Setting::regions(&places)];
+        let locations: Vec<String> = regions.split(',').map(String::from).collect();
+        let settings = [Setting::regions(&locations)];
         let no_files = |_: &str| Ok("".into());
         let moved = edgelag_scenario::load("s.toml", text.text().as_bytes(), &settings, &no_files);
         let moved = moved.unwrap_or_else(|error| panic!("{error}"));

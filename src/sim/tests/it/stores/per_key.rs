@@ -5,7 +5,7 @@ use indoc::{formatdoc, indoc};
 use edgelag_test_support::lab::{self, TRIALS, agrees_within};
 
 /// Replicas in `a` and `b`, which are 100 ms apart, and these clients.
-fn two_places(clients: &str, namespace: &str) -> String {
+fn two_locations(clients: &str, namespace: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
         warmup = '10s'
@@ -41,7 +41,7 @@ fn a_key_lives_at_its_home() {
         let clients = users(&formatdoc! {"
             keys.at_home = {at_home:?}
             mix = {{ read = 0.5, write = 0.5 }}"});
-        let found = lab::run(&two_places(&clients, ""));
+        let found = lab::run(&two_locations(&clients, ""));
 
         let expected = (1.0 - at_home) / 2.0 * 0.1;
         agrees_within(0.05, "reads", found.read("latency", "mean"), expected, 0.0);
@@ -59,10 +59,10 @@ fn a_key_lives_at_its_home() {
 /// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its place with probability
 /// 3/4 × 1/4 + 1/4 × 3/4. Two keys more or less in `a` change the mean by 0.1 ms.
 #[test]
-fn without_homes_places_get_keys_in_proportion_to_their_operations() {
+fn without_homes_locations_get_keys_in_proportion_to_their_operations() {
     let clients = "client.many = { at = 'a', namespace = 'kv', reads = '150/s' }\n\
                    client.few = { at = 'b', namespace = 'kv', reads = '50/s' }";
-    let found = lab::run(&two_places(clients, ""));
+    let found = lab::run(&two_locations(clients, ""));
 
     agrees_within(0.02, "reads", found.read("latency", "mean"), 0.0375, 1e-4);
 }
@@ -73,8 +73,8 @@ fn without_homes_places_get_keys_in_proportion_to_their_operations() {
 fn the_owner_of_each_key_loses_no_update() {
     let clients = users("mix = { update = 1 }");
     let lost = |updates: &str| {
-        let found = lab::run(&two_places(&clients, &format!("updates = '{updates}'")));
-        found.figure("update", "lost_updates", "rate").value
+        let found = lab::run(&two_locations(&clients, &format!("updates = '{updates}'")));
+        found.metric("update", "lost_updates", "rate").value
     };
 
     assert_eq!(lost("at-owner"), 0.0);
@@ -92,7 +92,7 @@ fn an_outage_fails_only_the_keys_of_its_replica() {
         what.replica-down.at = 'b'
         start = '1s'
         for = '1h'"};
-    let found = lab::run(&two_places(&clients, outage));
+    let found = lab::run(&two_locations(&clients, outage));
 
     agrees_within(0.02, "answered", found.availability("read"), 0.5, 0.002);
 }
@@ -102,7 +102,7 @@ fn an_outage_fails_only_the_keys_of_its_replica() {
 #[test]
 fn writes_are_followed_through_caches() {
     let clients = users("mix = { read = 0.95, write = 0.05 }");
-    let found = lab::run(&two_places(&clients, "cache.edge.ttl = '5s'"));
+    let found = lab::run(&two_locations(&clients, "cache.edge.ttl = '5s'"));
 
     let longest = found.read("staleness", "p99").value;
     assert!((4.0..5.2).contains(&longest), "{longest} s");

@@ -2,7 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_model::case::Break;
+use edgelag_model::case::FlowFailure;
 use edgelag_stats::Estimate;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 use edgelag_test_support::lab::{self, Finding, TRIALS, agrees_within};
@@ -165,7 +165,7 @@ const WITHIN_TEN_SECONDS: &str = "{ uniform = { min = '0s', max = '10s' } }";
 
 /// Only read-backs enter at `r`. It has each write 3 s and half a round trip after the commit.
 #[test]
-fn the_place_of_a_read_back_counts_for_visibility() {
+fn the_location_of_a_read_back_counts_for_visibility() {
     let found = lab::run(&read_backs("p", "3s", "'100ms'", ""));
 
     lab::agrees_in_resolution("p99", found.read("staleness", "p99"), 3.0005);
@@ -255,7 +255,7 @@ fn each_namespace_of_a_flow_has_its_own_token() {
     "};
 
     let steps = &lab::trial(text).flows[0].steps;
-    let [safe, plain] = [2, 3].map(|step| steps[step].broken[Break::ReadYourWrites as usize]);
+    let [safe, plain] = [2, 3].map(|step| steps[step].failed[FlowFailure::ReadYourWrites as usize]);
     assert_eq!(safe, 0);
     assert!(plain > 200);
     assert_eq!(lab::run(text).missed_own_writes().value, 1.0);
@@ -264,7 +264,7 @@ fn each_namespace_of_a_flow_has_its_own_token() {
 /// The backup has a write 5 s after its user has the answer. So half of the read-backs come too
 /// early, by 2.5 s on average.
 #[test]
-fn the_price_of_a_token_is_a_figure() {
+fn the_price_of_a_token_is_a_metric() {
     let waiting = with_token("wait");
     agrees("waiting", waiting.read("waiting_reads", "rate"), 0.5);
     agrees("wait", waiting.read("read_wait", "mean"), 2.5);
@@ -360,7 +360,7 @@ fn widened(estimate: Estimate) -> Option<(f64, f64)> {
 
 #[test]
 #[ignore = "slow"]
-fn the_order_of_the_replicas_changes_no_figure() {
+fn the_order_of_the_replicas_changes_no_metric() {
     let scenarios = Scenarios::any_policy()
         .trials(10..=10)
         .allow(&[

@@ -16,7 +16,7 @@ import {
 } from "../map.js";
 import { animate, pause } from "../motion.js";
 import { button, lead, offer, say } from "../stage.js";
-import { CACHES, PARIS, PLACES, TOKYO, cityName, nextAnswer } from "../trial.js";
+import { CACHES, PARIS, LOCATIONS, TOKYO, cityName, nextAnswer } from "../trial.js";
 import { offerChoice } from "./choice.js";
 
 /** The city whose cable the hint crosses. */
@@ -32,7 +32,7 @@ const TRAIL_POINTS = 12;
 const ASKING_PACE = 0.6;
 
 export function playCable(scene) {
-  for (const city of Object.keys(PLACES)) showPicture(city, "cat");
+  for (const city of Object.keys(LOCATIONS)) showPicture(city, "cat");
   say("Now cities ask Paris every time.", "You are a cat again. Swipe across a cable to cut it.");
 
   function cutCable(city) {

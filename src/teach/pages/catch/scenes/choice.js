@@ -90,30 +90,30 @@ function countItem(picture, count, word) {
 /** One face for each read that got the cat or nothing. */
 function showAngryFaces({ city, policy }, count) {
   const shown = document.querySelectorAll(".angry").length;
-  for (const point of placesAround(city, count).slice(shown)) {
+  for (const point of pointsAround(city, count).slice(shown)) {
     const face = h("span", { class: `angry ${policy}` }, glyph("angry"));
     place(face, point);
     byId("crowd").append(face);
   }
 }
 
-/** The first `count` places in the rings around a city that are on the screen. */
-function placesAround(city, count) {
+/** The first `count` points in the rings around a city that are on the screen. */
+function pointsAround(city, count) {
   const [cityX, cityY] = map.at[city];
   const cityWidth = map.cities[city].offsetWidth;
   const rightEnd = Math.max(byId("stage").clientWidth - FACE_MARGIN, FACE_MARGIN + cityWidth);
 
-  const places = [];
-  for (let index = 0; places.length < count; index += 1) {
+  const points = [];
+  for (let index = 0; points.length < count; index += 1) {
     const ring = Math.floor(index / FACES_PER_RING);
     const radius = cityWidth * (FIRST_RING_RADIUS + ring * RING_DISTANCE);
     // Each ring is turned by half a place, and begins below the city.
     const angle = Math.PI / 2 + (2 * Math.PI * (index + ring / 2)) / FACES_PER_RING;
 
     const x = cityX + radius * Math.cos(angle);
-    if (x >= FACE_MARGIN && x <= rightEnd) places.push([x, cityY + radius * Math.sin(angle)]);
+    if (x >= FACE_MARGIN && x <= rightEnd) points.push([x, cityY + radius * Math.sin(angle)]);
   }
-  return places;
+  return points;
 }
 
 /**
@@ -126,5 +126,5 @@ function stateTheorem() {
     "Serve every request, or never give an old answer: no system can promise both. " +
       "That is the CAP theorem.",
   );
-  if (!byId("next")) byId("acts").append(nextButton("Repair it", "mend"));
+  if (!byId("next")) byId("acts").append(nextButton("Repair it", "heal"));
 }

@@ -33,18 +33,18 @@ fn close_means_close() {
         (10, 2.2, "Close"),
     ];
 
-    for (number, prediction, judgment) in examples {
+    for (number, prediction, verdict) in examples {
         let lesson = lesson(number);
-        let said = lesson.figure.unit.write(prediction);
+        let said = lesson.result.unit.write(prediction);
         assert_eq!(
             predict(lesson, prediction)["heading"],
-            format!("{judgment}: you predicted {said}."),
+            format!("{verdict}: you predicted {said}."),
             "lesson {number}"
         );
     }
 }
 
-/// The figure is right, and each common mistake gets its own explanation, in all its range.
+/// The result is right, and each common mistake gets its own explanation, in all its range.
 #[test]
 #[ignore = "slow"]
 fn each_number_gets_the_feedback_that_was_written_for_it() {
@@ -52,22 +52,22 @@ fn each_number_gets_the_feedback_that_was_written_for_it() {
         let Prediction::Number { mistakes } = &lesson.prediction else {
             continue;
         };
-        let right = predict(lesson, lesson.figure.value);
+        let right = predict(lesson, lesson.result.value);
         assert_eq!(right["grade"], "right", "{}", lesson.name);
         assert_eq!(right["remarks"], json!([]), "{}", lesson.name);
 
         for mistake in mistakes {
             // A predicted setting is simulated, so one end has to do.
-            let ends = if lesson.figure.reading == Reading::Setting {
+            let ends = if lesson.result.reading == Reading::Setting {
                 1
             } else {
                 2
             };
             for &prediction in &mistake.range[..ends] {
                 let feedback = predict(lesson, prediction);
-                let place = format!("{}: {prediction}", lesson.name);
-                assert_eq!(feedback["grade"], "wrong", "{place}");
-                assert_eq!(feedback["remarks"][0], mistake.because, "{place}");
+                let context = format!("{}: {prediction}", lesson.name);
+                assert_eq!(feedback["grade"], "wrong", "{context}");
+                assert_eq!(feedback["remarks"][0], mistake.because, "{context}");
             }
         }
     }

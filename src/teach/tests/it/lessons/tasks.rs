@@ -33,11 +33,11 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
         // A chart that stays the same, or turns to another namespace, hides what the student did.
         if has_chart {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
-            assert_eq!(lesson.figure.namespace, None, "{}", lesson.name);
+            assert_eq!(lesson.result.namespace, None, "{}", lesson.name);
         }
 
         // Each threshold is in the words of the story, and the first shows no second value of the
-        // figure.
+        // result.
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
         for threshold in thresholds {
@@ -48,11 +48,11 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
             assert!(is_worded, "{}: {threshold}", lesson.name);
         }
         let has_other_threshold =
-            lesson.figure.reading == Reading::Setting || lesson.name.starts_with("01");
+            lesson.result.reading == Reading::Setting || lesson.name.starts_with("01");
         if !has_other_threshold {
             assert_eq!(
                 thresholds[0]["value"],
-                lesson.figure.text(),
+                lesson.result.text(),
                 "{}",
                 lesson.name
             );

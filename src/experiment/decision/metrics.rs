@@ -1,0 +1,865 @@
+//! The figures of a case, computed from the rows of its summary.
+
+use std::borrow::Cow;
+
+use indexmap::IndexMap;
+
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{
+    Better, Case, Flow, Incident, Independent, LocationFilter, Measure, Metric, MetricName,
+    OpLabel, Period, Phase, Selection, Stage, Stat,
+};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
+
+use super::unseen_time::unseen_seconds;
+use crate::scope::Scope;
+use crate::summary::{CaseSummary, Row};
+
+/// A time is shown as a lower bound if more than this share of it may have passed unseen.
+const NOTABLE_SHARE: f64 = 0.2;
+/// Nor is it unless that is more than this many seconds: any traffic has short pauses.
+const NOTABLE_SECONDS: f64 = 1.0;
+
+#[derive(Clone, PartialEq, Debug)]
+pub struct MetricValue {
+    /// The value in the unit of the figure, with its interval. That of a maximum reaches up to a
+    /// derived bound, if there is one.
+    pub estimate: Estimate,
+    /// The deviations of the trials from the value.
+    pub variation: TrialVariation,
+    /// Whether the truth may lie far above the value, which is then shown as a lower bound.
+    pub is_at_least: bool,
+    /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
+    pub is_guaranteed: bool,
+    /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over
+    /// all namespaces.
+    pub namespace: Option<String>,
+    /// For a figure of flows, the client that has this value.
+    pub flow: Option<String>,
+    /// The code of the city or site that has this value; `None` for all together.
+    pub location: Option<String>,
+    /// The time that the value covers; `None` for the whole run.
+    pub phase: Option<Phase>,
+}
+
+/// Why a case has no value for a figure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Missing {
+    /// The case lacks what the figure describes: servers, caches, such operations, an incident.
+    NotSimulated,
+    /// A namespace has no price.
+    NoPrice,
+    /// The run could not have shown a bad value.
+    Untested(Lack),
+    /// The figure describes answered operations or unbroken flows, and there were none.
+    NoResponses,
+}
+
+/// What a run lacks to put a figure to the test.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Lack {
+    /// Nothing was written, so nothing could be stale.
+    Writes,
+    /// Nothing was read, so caches held no old values.
+    Reads,
+    /// A flow requires versions, but none of the changes that could break it was measured.
+    Changes,
+    /// Neither the workload nor a fault provokes a violation of the guarantee.
+    Provocation,
+    /// None of the operations that the figure describes was measured during a fault or a peak.
+    Incident,
+    /// The threshold must hold during incidents, but it has values only for the whole run.
+    Phases,
+    /// The metric depends on a queue that the sample can't reproduce.
+    Queue,
+}
+
+impl Missing {
+    /// Its name in files, such as `not_simulated`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Missing::NotSimulated => "not_simulated",
+            Missing::NoPrice => "no_price",
+            Missing::Untested(_) => "untested",
+            Missing::NoResponses => "no_responses",
+        }
+    }
+
+    /// Whether a namespace that lacks a figure for this reason leaves it to the others, as one that
+    /// is only read does with staleness.
+    pub(super) fn is_inapplicable(self) -> bool {
+        matches!(
+            self,
+            Missing::NotSimulated
+                | Missing::Untested(Lack::Writes | Lack::Reads | Lack::Provocation)
+        )
+    }
+}
+
+/// The value of a figure in one namespace, city and phase, or why there is none.
+pub(super) type MetricPart = Result<MetricValue, Missing>;
+
+impl MetricValue {
+    pub(super) fn new(sampled: SampledEstimate, scope: &Scope) -> MetricValue {
+        let estimate = sampled.estimate;
+        MetricValue {
+            estimate,
+            variation: sampled.variation,
+            is_at_least: estimate.is_lower_bound(),
+            is_guaranteed: false,
+            namespace: scope.namespace().map(str::to_owned),
+            flow: scope.flow().map(str::to_owned),
+            location: scope.location().map(str::to_owned),
+            phase: scope.phase().cloned(),
+        }
+    }
+
+    /// The point estimate.
+    pub fn value(&self) -> f64 {
+        self.estimate.value
+    }
+
+    /// Its namespace as files write it, which is `client.NAME` for flows; `None` for all together.
+    pub fn namespace_in_files(&self) -> Option<String> {
+        match &self.flow {
+            Some(client) => Some(Scope::for_flow(client).namespace_or_star().to_owned()),
+            None => self.namespace.clone(),
+        }
+    }
+
+    /// The namespace or flow, the location and the phase that it covers.
+    pub fn scope(&self) -> Scope {
+        let subject = match (&self.flow, &self.namespace) {
+            (Some(client), _) => Scope::for_flow(client),
+            (None, Some(name)) => Scope::for_namespace(name),
+            (None, None) => Scope::ALL,
+        };
+        narrowed(subject, self.location.as_deref(), self.phase.as_ref())
+    }
+
+    /// Whether nothing limits how far above the value the truth lies.
+    pub fn is_unbounded(&self) -> bool {
+        self.range().1 == f64::INFINITY
+    }
+
+    /// A maximum that the trials observed, and that cannot exceed `bound`.
+    pub(super) fn bounded_by(mut self, bound: f64) -> MetricValue {
+        let unseen = bound - self.value();
+        self.estimate.interval = Some((self.value(), bound));
+        self.is_at_least = unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * self.value());
+        self
+    }
+
+    /// The same value as a fact, and not an estimate.
+    fn guaranteed(mut self) -> MetricValue {
+        self.estimate.interval = Some((self.value(), self.value()));
+        self.variation.independent_chances = None;
+        self.is_at_least = false;
+        self.is_guaranteed = true;
+        self
+    }
+
+    /// Whether the intervals of two values, or the values themselves if they have none, have a
+    /// point in common.
+    pub fn overlaps(&self, other: &MetricValue) -> bool {
+        let (low, high) = self.range();
+        let (other_low, other_high) = other.range();
+        low <= other_high && other_low <= high
+    }
+
+    /// The interval, or the value alone if it has none.
+    pub fn range(&self) -> (f64, f64) {
+        self.estimate
+            .interval
+            .unwrap_or((self.value(), self.value()))
+    }
+
+    /// A copy of the estimate with its variation, as the functions of `stats` take it.
+    pub fn sampled(&self) -> SampledEstimate {
+        SampledEstimate {
+            estimate: self.estimate,
+            variation: self.variation.clone(),
+        }
+    }
+
+    /// The value with the highest `cost`; the first of equal ones.
+    pub(super) fn worst(values: Vec<MetricValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
+        let lower_bounds = values.iter().filter(|value| value.is_at_least);
+        let ceiling = lower_bounds.map(|value| value.range().1).reduce(f64::max);
+        let are_guaranteed = values.iter().all(|value| value.is_guaranteed);
+
+        let by_cost =
+            |a: &MetricValue, b: &MetricValue| cost(a.value()).total_cmp(&cost(b.value()));
+        let mut worst = values.into_iter().rev().max_by(by_cost)?;
+        worst.is_guaranteed = are_guaranteed;
+
+        // A lower bound may in truth exceed all other values.
+        let higher_is_worse = cost(1.0) > cost(0.0);
+        match ceiling {
+            Some(ceiling) if higher_is_worse && ceiling > worst.range().1 => {
+                Some(worst.bounded_by(ceiling))
+            }
+            _ => Some(worst),
+        }
+    }
+}
+
+/// The figures of one case. This is only a view: each request reads the summary.
+#[derive(Clone, Copy, Debug)]
+pub struct CaseMetrics<'a> {
+    case: &'a Case,
+    summary: &'a CaseSummary,
+    /// Whether the case has faults at fixed times, or peaks. Random faults do not count: how much
+    /// of the time they take is a part of the result.
+    has_incidents: bool,
+    /// The incidents of the case, if they are known already.
+    incidents: Option<&'a CaseIncidents>,
+}
+
+/// The incidents of a case. Finding them reads all its clients.
+#[derive(Clone, Debug)]
+struct CaseIncidents {
+    all: Vec<Incident>,
+    /// See [`incident_phases`].
+    phases: Vec<Phase>,
+}
+
+impl CaseIncidents {
+    fn new(case: &Case) -> CaseIncidents {
+        CaseIncidents {
+            all: case.incidents(),
+            phases: incident_phases(case),
+        }
+    }
+}
+
+impl<'a> CaseMetrics<'a> {
+    /// The figures of `case`, whose estimates are in `summary`.
+    pub fn new(case: &'a Case, summary: &'a CaseSummary) -> CaseMetrics<'a> {
+        CaseMetrics {
+            case,
+            summary,
+            has_incidents: !case.fixed_incidents().is_empty(),
+            incidents: None,
+        }
+    }
+
+    /// The case that they describe.
+    pub fn case(&self) -> &'a Case {
+        self.case
+    }
+
+    /// One figure. Of several namespaces, flows, cities or incidents, it is the worst value.
+    ///
+    /// # Errors
+    /// No selected namespace or city has a value, or the worst one may lack it.
+    pub fn get(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
+        let selection = selection.into();
+        let mut parts = self.parts(&selection);
+
+        // An untested flow must not look good, but neither may it hide that another one breaks.
+        if parts.iter().flatten().any(|value| value.value() > 0.0) {
+            parts.retain(|part| *part != Err(Missing::Untested(Lack::Changes)));
+        }
+        let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
+        let missing = reasons.min_by_key(|&reason| reason == Missing::Untested(Lack::Incident));
+
+        let sign = match selection.metric.better() {
+            Better::Higher => -1.0,
+            Better::Lower | Better::Neither => 1.0,
+        };
+        let values = parts.into_iter().flatten().collect();
+        let worst = MetricValue::worst(values, |value| sign * value);
+
+        match (worst, missing) {
+            // Only a threshold makes a claim about the incidents that no operation met.
+            (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => {
+                Ok(self.among_locations(worst, &selection.locations))
+            }
+            (_, missing) => Err(missing.unwrap_or(Missing::NotSimulated)),
+        }
+    }
+
+    /// The figure in each city that has a value, in the order of the case's locations.
+    pub fn by_location(&self, selection: impl Into<Selection>) -> Vec<MetricValue> {
+        let selection = selection.into();
+        let mut values = Vec::new();
+        for location in &self.case.locations {
+            let city = LocationFilter::One(location.name.clone());
+            let value = self.get(selection.clone().at_locations(city));
+            values.extend(value.map(|value| self.among_locations(value, &LocationFilter::Each)));
+        }
+        values
+    }
+
+    /// Widens the interval of a city of a sample, so that it holds even if the city was picked for
+    /// its value. Each of many cities has few simulated operations, so one of them is far off.
+    pub(super) fn among_locations(
+        &self,
+        mut value: MetricValue,
+        locations: &LocationFilter,
+    ) -> MetricValue {
+        if self.case.sample.is_none() || *locations != LocationFilter::Each || value.is_at_least {
+            return value;
+        }
+
+        let looks = value.variation.analyses.count() * self.case.locations.len() as u32;
+        let widened = value
+            .sampled()
+            .with_interim_interval(InterimAnalyses::new(looks));
+        value.estimate = widened.estimate;
+        value.variation = widened.variation;
+        value
+    }
+
+    /// The figure in each selected namespace, city and phase; at least one part. Those to which the
+    /// figure does not apply are left out, unless it applies to none.
+    pub(super) fn parts(&self, selection: &Selection) -> Vec<MetricPart> {
+        if let Some(queue) = &self.summary.unknown_queue
+            && queue.affects(selection.metric.main_measure())
+        {
+            return vec![Err(Missing::Untested(Lack::Queue))];
+        }
+
+        // Otherwise each namespace would look for them.
+        let incidents = self.incidents();
+        let metrics = CaseMetrics {
+            incidents: Some(&incidents),
+            ..*self
+        };
+
+        let mut parts = Vec::new();
+        for phase in metrics.phases_of(selection) {
+            for location in metrics.locations_of(selection) {
+                parts.extend(metrics.parts_at(selection, location, phase.as_ref()));
+            }
+        }
+
+        if matches!(selection.locations, LocationFilter::Side(_)) {
+            parts = pooled(parts);
+        }
+
+        let applies = |part: &MetricPart| !matches!(part, Err(why) if why.is_inapplicable());
+        if parts.iter().any(applies) {
+            parts.retain(applies);
+        }
+        // Any other reason says more.
+        parts.retain(|part| !matches!(part, Err(Missing::NotSimulated)));
+        if parts.is_empty() {
+            parts.push(Err(Missing::NotSimulated));
+        }
+        parts
+    }
+
+    /// The codes of the selected locations; `None` stands for all together.
+    fn locations_of<'s>(&'s self, selection: &'s Selection) -> Vec<Option<&'s str>> {
+        match &selection.locations {
+            LocationFilter::One(code) if selection.metric.is_of_sites() => {
+                let all = &self.case.locations;
+                let within = all.iter().filter(|location| location.is_within(code, all));
+                within
+                    .map(|location| Some(location.name.as_str()))
+                    .collect()
+            }
+            LocationFilter::One(code) => vec![Some(code)],
+            LocationFilter::Side(codes) => codes.iter().map(|code| Some(code.as_str())).collect(),
+            LocationFilter::Together if !selection.metric.is_of_sites() => vec![None],
+            LocationFilter::Together | LocationFilter::Each => self
+                .case
+                .locations
+                .iter()
+                .map(|location| Some(location.name.as_str()))
+                .collect(),
+        }
+    }
+
+    /// The selected phases; `None` stands for the whole run.
+    fn phases_of(&self, selection: &Selection) -> Vec<Option<Phase>> {
+        let phase = match &selection.period {
+            Period::Usual => return self.usual_phases(selection),
+            Period::WholeRun => None,
+            Period::Before => Some(Phase::for_all(Stage::Before)),
+            Period::During => Some(Phase::for_all(Stage::During)),
+            Period::After => Some(Phase::for_all(Stage::After)),
+            Period::Incident(name) => match self.case.phase(Stage::During, name) {
+                Ok(phase) => Some(phase),
+                Err(_) => return Vec::new(),
+            },
+        };
+        vec![phase]
+    }
+
+    /// The periods in which a threshold on a figure must hold, besides the whole run: before,
+    /// during and after each incident. Empty if the selection names a period, or has values only
+    /// for the whole run.
+    pub(super) fn periods_to_check(&self, selection: &Selection) -> Vec<Period> {
+        if !self.has_incidents || selection.period != Period::Usual || !selection.has_phases() {
+            return Vec::new();
+        }
+
+        let mut periods = vec![Period::WholeRun, Period::Before, Period::After];
+        for phase in &self.incidents().phases {
+            periods.push(
+                phase
+                    .incident
+                    .clone()
+                    .map_or(Period::During, Period::Incident),
+            );
+        }
+        periods
+    }
+
+    /// Whether a threshold on the selection must hold during incidents, but only the whole run is
+    /// known.
+    pub(super) fn lacks_phases(&self, selection: &Selection) -> bool {
+        self.has_incidents
+            && selection.period == Period::Usual
+            && selection.metric.is_diluted_by_calm()
+            && !selection.has_phases()
+    }
+
+    fn incidents(&self) -> Cow<'a, CaseIncidents> {
+        match self.incidents {
+            Some(known) => Cow::Borrowed(known),
+            None => Cow::Owned(CaseIncidents::new(self.case)),
+        }
+    }
+
+    /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
+    fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
+        let mut phases = Vec::new();
+        if self.has_incidents && selection.is_taken_during_incidents() {
+            phases.clone_from(&self.incidents().phases);
+        }
+
+        // An incident that ends in the warm-up has no rows.
+        phases.retain(|phase| self.has_operations_in(phase));
+        if phases.is_empty() {
+            return vec![None];
+        }
+        phases.into_iter().map(Some).collect()
+    }
+
+    pub(super) fn has_operations_in(&self, phase: &Phase) -> bool {
+        self.case.namespaces.iter().any(|namespace| {
+            let scope = Scope::for_namespace(&namespace.name).in_phase(phase.clone());
+            OpKind::ALL.into_iter().any(|kind| {
+                let answered = self.row(&scope, Measure::rate(kind, MetricName::Throughput));
+                answered.is_some() || self.has_no_responses(&scope, kind)
+            })
+        })
+    }
+
+    fn parts_at(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<MetricPart> {
+        let metric = selection.metric;
+        if metric.main_measure().metric == MetricName::Egress {
+            return self.values_of_rows(metric, &narrowed(Scope::ALL, location, phase));
+        }
+        if metric.is_of_sites() {
+            return self.parts_of_stations(selection, location, phase);
+        }
+        if metric.is_of_flows() {
+            return self.parts_of_flows(selection, location, phase);
+        }
+
+        let mut parts = Vec::new();
+        for (position, namespace) in self.case.namespaces.iter().enumerate() {
+            if selection
+                .namespace
+                .as_ref()
+                .is_some_and(|name| *name != namespace.name)
+            {
+                continue;
+            }
+            let scope = narrowed(Scope::for_namespace(&namespace.name), location, phase);
+            parts.extend(self.parts_of_namespace(
+                metric,
+                NamespaceIx::from_position(position),
+                &scope,
+            ));
+        }
+
+        if metric.is_additive() && parts.len() > 1 {
+            return vec![total(parts)];
+        }
+        parts
+    }
+
+    fn parts_of_namespace(
+        &self,
+        metric: Metric,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> Vec<MetricPart> {
+        let is_ruled_out = self.case.rules_out(index, metric.main_measure());
+        let parts = self
+            .estimates_of_namespace(metric, index, scope)
+            .into_iter();
+        parts
+            .map(|part| guaranteed_if(part, is_ruled_out))
+            .collect()
+    }
+
+    fn estimates_of_namespace(
+        &self,
+        metric: Metric,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> Vec<MetricPart> {
+        match metric {
+            _ if metric.main_measure().metric == MetricName::ErrorRate => {
+                vec![self.failed(metric, scope)]
+            }
+            _ if metric.main_measure().metric == MetricName::Throughput => {
+                vec![total(self.values_of_rows(metric, scope))]
+            }
+            Metric::Write(stat) => {
+                let together = Measure {
+                    op: OpLabel::AllWrites,
+                    metric: MetricName::Latency,
+                    stat,
+                };
+                match self.row(scope, together) {
+                    Some(row) => vec![Ok(MetricValue::new(row.sampled(), scope))],
+                    None => self.values_of_rows(metric, scope),
+                }
+            }
+            Metric::MAX_STALENESS => self.longest_staleness(scope),
+            _ if metric.main_measure().metric == MetricName::LongestOutage => {
+                self.unanswered_times(metric, index, scope)
+            }
+            _ => self.values_of_rows(metric, scope),
+        }
+    }
+
+    fn longest_staleness(&self, scope: &Scope) -> Vec<MetricPart> {
+        let parts = self
+            .values_of_rows(Metric::MAX_STALENESS, scope)
+            .into_iter();
+        let with_bound = |time: MetricValue| {
+            let (_, bound) = time.range();
+            time.bounded_by(bound)
+        };
+        parts.map(|part| part.map(with_bound)).collect()
+    }
+
+    /// The times without an answer, with what rare operations may have left unseen.
+    fn unanswered_times(
+        &self,
+        metric: Metric,
+        index: NamespaceIx,
+        scope: &Scope,
+    ) -> Vec<MetricPart> {
+        let incidents = &self.incidents().all;
+        let mut parts = self.values_of_rows(metric, scope);
+        for (part, measure) in parts.iter_mut().zip(metric.measures()) {
+            if let Ok(time) = part
+                && !time.is_at_least
+            {
+                let unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
+                *time = time.clone().bounded_by(time.range().1 + unseen);
+            }
+        }
+        parts
+    }
+
+    /// The figure at each station of a location that works for a selected namespace.
+    fn parts_of_stations(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<MetricPart> {
+        let case = self.case;
+        let is_selected = |position: &usize| {
+            let name = &case.namespaces[*position].name;
+            selection.namespace.as_ref().is_none_or(|it| it == name)
+        };
+        let selected: Vec<NamespaceIx> = (0..case.namespaces.len())
+            .filter(is_selected)
+            .map(NamespaceIx::from_position)
+            .collect();
+
+        let mut parts = Vec::new();
+        for station in &case.stations {
+            if location == Some(case.locations[station.at].name.as_str())
+                && selected.iter().any(|&index| station.serves(index))
+            {
+                let scope = narrowed(Scope::from_station(case, station), None, phase);
+                parts.extend(self.values_of_rows(selection.metric, &scope));
+            }
+        }
+        parts
+    }
+
+    /// One part for each measure of the figure.
+    fn values_of_rows(&self, metric: Metric, scope: &Scope) -> Vec<MetricPart> {
+        let mut parts = Vec::new();
+        for mut measure in metric.measures() {
+            // A phase has only its mean load.
+            if metric == Metric::Utilization && scope.phase().is_some() {
+                measure.stat = Stat::Rate;
+            }
+            parts.push(match self.row(scope, measure) {
+                Some(row) if row.estimate.value == 0.0 && self.lacks_writes(scope, measure) => {
+                    Err(Missing::Untested(Lack::Writes))
+                }
+                Some(row) => Ok(MetricValue::new(row.sampled(), scope)),
+                None => Err(self.why_no_row(scope, measure)),
+            });
+        }
+        parts
+    }
+
+    /// The share of the figure's operations that got no answer.
+    fn failed(&self, metric: Metric, scope: &Scope) -> MetricPart {
+        let failed = metric
+            .measures()
+            .into_iter()
+            .filter_map(|measure| self.error_rate(scope, measure))
+            .reduce(|all, next| all.pooled_with(&next))
+            .ok_or_else(|| self.why_no_operations(scope, &metric.measures()))?;
+        Ok(MetricValue::new(failed, scope))
+    }
+
+    fn error_rate(&self, scope: &Scope, measure: Measure) -> Option<SampledEstimate> {
+        if let Some(row) = self.row(scope, measure) {
+            return Some(row.sampled());
+        }
+
+        // The summary has no error rate if nothing failed or can fail.
+        let throughput = Measure {
+            metric: MetricName::Throughput,
+            stat: Stat::Rate,
+            ..measure
+        };
+        let mut no_errors = self.row(scope, throughput)?.sampled();
+        no_errors.estimate.value = 0.0;
+        no_errors.variation.deviations.fill(0.0);
+        Some(no_errors)
+    }
+
+    fn why_no_row(&self, scope: &Scope, measure: Measure) -> Missing {
+        match (measure.metric, measure.op) {
+            (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
+            _ if measure.definition().tested_by.needs_hazards() => {
+                Missing::Untested(Lack::Provocation)
+            }
+            (_, OpLabel::Op(kind)) if self.has_no_responses(scope, kind) => Missing::NoResponses,
+            (MetricName::Staleness, _) if measure.stat == Stat::Max => {
+                if self.lacks_writes(scope, measure) {
+                    Missing::Untested(Lack::Writes)
+                } else {
+                    Missing::Untested(Lack::Provocation)
+                }
+            }
+            (MetricName::StaleRate, _) => self.why_no_operations(scope, &[measure]),
+            _ => Missing::NotSimulated,
+        }
+    }
+
+    /// Tells operations that the case does not have from those that only missed an incident.
+    fn why_no_operations(&self, scope: &Scope, measures: &[Measure]) -> Missing {
+        let (Some(namespace), Some(phase)) = (scope.namespace(), scope.phase()) else {
+            return Missing::NotSimulated;
+        };
+
+        let whole_run = Scope::for_namespace(namespace);
+        let occurs = |&measure: &Measure| match measure.metric {
+            MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
+            _ => self.row(&whole_run, measure).is_some(),
+        };
+        if phase.stage == Stage::During && measures.iter().any(occurs) {
+            Missing::Untested(Lack::Incident)
+        } else {
+            Missing::NotSimulated
+        }
+    }
+
+    /// Whether the measure is about staleness, and the scenario never writes to the namespace.
+    fn lacks_writes(&self, scope: &Scope, measure: Measure) -> bool {
+        let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
+        let is_named =
+            |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
+        measure.definition().tested_by.needs_writes()
+            && namespaces
+                .find(is_named)
+                .is_some_and(|index| self.case.write_rate(index) == 0.0)
+    }
+
+    /// Whether any operation of this kind succeeded.
+    pub(super) fn has_answers(&self, scope: &Scope, kind: OpKind) -> bool {
+        self.row(scope, Measure::rate(kind, MetricName::Throughput))
+            .is_some_and(|row| row.estimate.value > 0.0)
+    }
+
+    fn has_no_responses(&self, scope: &Scope, kind: OpKind) -> bool {
+        self.row(scope, Measure::rate(kind, MetricName::ErrorRate))
+            .is_some_and(|row| row.estimate.value == 1.0)
+    }
+
+    pub(super) fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
+        self.summary.get(scope, measure)
+    }
+}
+
+/// The figures of flows.
+impl CaseMetrics<'_> {
+    /// One part for each selected flow. A flow that only writes, such as a deployment, is mostly
+    /// the cause of what others experience. Beside them it counts only if it is named, or breaks.
+    fn parts_of_flows(
+        &self,
+        selection: &Selection,
+        location: Option<&str>,
+        phase: Option<&Phase>,
+    ) -> Vec<MetricPart> {
+        if selection.namespace.is_some() {
+            return Vec::new();
+        }
+        let metric = selection.metric;
+        let flows = self.case.selected_flows(selection);
+        let has_readers = flows.iter().any(|flow| flow.has_reads());
+
+        let mut parts = Vec::new();
+        for flow in flows {
+            let scope = narrowed(Scope::for_flow(&flow.name), location, phase);
+            let part = self.part_of_flow(metric, flow, &scope);
+
+            let is_above_zero = part.as_ref().is_ok_and(|value| value.value() > 0.0);
+            if flow.has_reads() || !has_readers || (metric.counts_failed_flows() && is_above_zero) {
+                parts.push(part);
+            }
+        }
+        parts
+    }
+
+    fn part_of_flow(&self, metric: Metric, flow: &Flow, scope: &Scope) -> MetricPart {
+        let Some(row) = self.row(scope, metric.main_measure()) else {
+            return Err(self.why_no_flow_row(metric, flow, scope));
+        };
+
+        if row.estimate.value == 0.0 && self.lacks_changes(metric, &flow.name) {
+            return Err(Missing::Untested(Lack::Changes));
+        }
+        let is_ruled_out = metric.counts_failed_flows()
+            && self
+                .case
+                .rules_out_failures(flow, metric.main_measure().stat);
+        guaranteed_if(Ok(MetricValue::new(row.sampled(), scope)), is_ruled_out)
+    }
+
+    /// Whether the figure depends on changes, and none has put the flows of a client to the test.
+    pub(super) fn lacks_changes(&self, metric: Metric, client: &str) -> bool {
+        let changes = self.row(&Scope::for_flow(client), Measure::FLOW_CHANGES);
+        metric.main_measure().definition().independent == Independent::Changes
+            && changes.is_some_and(|changes| changes.estimate.n == 0)
+    }
+
+    fn why_no_flow_row(&self, metric: Metric, flow: &Flow, scope: &Scope) -> Missing {
+        let whole_run = Scope::for_flow(&flow.name);
+        let has_row = |metric: Metric| self.row(&whole_run, metric.main_measure()).is_some();
+        let is_during = scope
+            .phase()
+            .is_some_and(|phase| phase.stage == Stage::During);
+
+        match metric.main_measure().metric {
+            // No flow was measured.
+            _ if !has_row(Metric::FlowFailures) && !has_row(Metric::FLOW_P50) => {
+                Missing::NotSimulated
+            }
+            MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,
+            MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
+            MetricName::FlowRetries | MetricName::FlowTime => Missing::NoResponses,
+            _ if !has_row(metric) => Missing::Untested(Lack::Provocation),
+            _ if is_during => Missing::Untested(Lack::Incident),
+            _ => Missing::NotSimulated,
+        }
+    }
+}
+
+/// Marks a zero as exact if the configuration rules out anything else.
+fn guaranteed_if(part: MetricPart, is_ruled_out: bool) -> MetricPart {
+    match part {
+        Ok(value) if is_ruled_out && value.value() == 0.0 => Ok(value.guaranteed()),
+        other => other,
+    }
+}
+
+/// The phase during each incident at fixed times.
+fn incident_phases(case: &Case) -> Vec<Phase> {
+    let mut phases = Vec::new();
+    for name in case.fixed_incidents() {
+        // Of very many incidents, only all together have rows.
+        let Ok(phase) = case.phase(Stage::During, &name) else {
+            phases.push(Phase::for_all(Stage::During));
+            break;
+        };
+        phases.push(phase);
+    }
+    phases
+}
+
+fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {
+    if let Some(code) = location {
+        scope = scope.at(code);
+    }
+    if let Some(phase) = phase {
+        scope = scope.in_phase(phase.clone());
+    }
+    scope
+}
+
+/// The share over all locations, in each namespace and phase. A location without a value has no
+/// operations to add.
+fn pooled(parts: Vec<MetricPart>) -> Vec<MetricPart> {
+    if parts.iter().all(Result::is_err) {
+        return parts;
+    }
+
+    let mut pools: IndexMap<Scope, MetricValue> = IndexMap::new();
+    for mut value in parts.into_iter().flatten() {
+        value.location = None;
+        let Some(pool) = pools.get_mut(&value.scope()) else {
+            pools.insert(value.scope(), value);
+            continue;
+        };
+
+        // A guarantee holds for the whole namespace.
+        if !pool.is_guaranteed {
+            let both = pool.sampled().pooled_with(&value.sampled());
+            pool.estimate = both.estimate;
+            pool.variation = both.variation;
+        }
+    }
+    pools.into_values().map(Ok).collect()
+}
+
+/// The sum of rates or costs. What is not simulated adds nothing, but a missing price makes the
+/// whole bill unknown.
+fn total(parts: Vec<MetricPart>) -> MetricPart {
+    let mut total: Option<MetricValue> = None;
+    for part in parts {
+        let value = match part {
+            Err(Missing::NotSimulated) => continue,
+            part => part?,
+        };
+        let Some(total) = &mut total else {
+            total = Some(value);
+            continue;
+        };
+
+        let sum = total.sampled().plus(&value.sampled());
+        total.estimate = sum.estimate;
+        total.variation = sum.variation;
+        if total.namespace != value.namespace {
+            total.namespace = None;
+        }
+    }
+    total.ok_or(Missing::NotSimulated)
+}

@@ -1,0 +1,120 @@
+//! The locations that names and addresses in measurements stand for.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::Path;
+
+use edgelag_model::topology::locations_named;
+use edgelag_scenario::text::check_name;
+
+/// Locations by the names of places in files, or by the names of files, as the user gives them.
+pub type LocationAliases = BTreeMap<String, String>;
+
+/// The machine that has measured round trips, if nothing names it.
+pub(crate) const UNNAMED_CLIENT: &str = "client";
+/// The machine that has answered, if nothing names it.
+pub(crate) const UNNAMED_SERVER: &str = "server";
+
+/// The name of a place in scenarios: what the user says, a built-in location at the beginning of a
+/// host name, or the name itself. It is always a valid name.
+pub(crate) fn location(name: &str, aliases: &LocationAliases) -> String {
+    known_location(name, aliases).unwrap_or_else(|| valid_name(name))
+}
+
+/// The location of a place, if the user or the built-in list knows it.
+pub(crate) fn known_location(name: &str, aliases: &LocationAliases) -> Option<String> {
+    if let Some(given) = aliases.get(name) {
+        return Some(built_in(given).map_or_else(|| valid_name(given), str::to_owned));
+    }
+
+    let host = name.split('.').next().unwrap_or_default();
+    built_in(name).or_else(|| built_in(host)).map(str::to_owned)
+}
+
+fn built_in(name: &str) -> Option<&'static str> {
+    match locations_named(name)[..] {
+        [location] => Some(location.name),
+        _ => None,
+    }
+}
+
+/// The name itself if scenarios accept it; otherwise its letters and digits.
+fn valid_name(name: &str) -> String {
+    const MAX_CHARACTERS: usize = 60;
+
+    if check_name(name).is_ok() {
+        return name.to_owned();
+    }
+    if name.is_empty() {
+        return "_".to_owned();
+    }
+    let characters = name.chars().take(MAX_CHARACTERS);
+    characters
+        .map(|c| if c.is_ascii_alphanumeric() { c } else { '_' })
+        .collect()
+}
+
+/// The path of a file, as the user has written it. Tools do not name the machine on which they
+/// run, but the file's name may: `ping-fra-sin.txt`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FilePath<'p>(pub(crate) &'p str);
+
+/// Both ends of a round trip.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Ends {
+    pub(crate) from: String,
+    pub(crate) to: String,
+}
+
+impl<'p> FilePath<'p> {
+    fn name(self) -> &'p str {
+        let name = Path::new(self.0).file_name();
+        name.and_then(|name| name.to_str()).unwrap_or(self.0)
+    }
+
+    /// The codes of built-in locations in the name.
+    fn codes(self) -> Vec<&'p str> {
+        self.name()
+            .split(|character: char| !character.is_alphanumeric())
+            .filter(|word| word.len() == 3 && built_in(word).is_some())
+            .collect()
+    }
+
+    /// The key of `aliases` that names this file.
+    pub(crate) fn key_in(self, aliases: &LocationAliases) -> Option<&'p str> {
+        [self.0, self.name()]
+            .into_iter()
+            .find(|name| aliases.contains_key(*name))
+    }
+
+    /// Where the whole file was measured, as a name that [`location`] understands.
+    pub(crate) fn location_name(self, aliases: &LocationAliases) -> Option<&'p str> {
+        self.key_in(aliases)
+            .or_else(|| self.codes().first().copied())
+    }
+
+    /// The ends of round trips to one of several hosts, which the file's name cannot all have.
+    pub(crate) fn ends_among_many(self, host: &str) -> Ends {
+        let from = self.codes().first().copied();
+        Ends {
+            from: from.unwrap_or(UNNAMED_CLIENT).to_owned(),
+            to: host.to_owned(),
+        }
+    }
+
+    /// The ends of round trips to a host. If the host is an address and the file's name has two
+    /// locations, the last one is that of the host.
+    pub(crate) fn ends(self, host: &str) -> Ends {
+        let codes = self.codes();
+        let to = match codes[..] {
+            [_, .., last] if host.parse::<IpAddr>().is_ok() => last,
+            _ => host,
+        };
+
+        let from = codes.iter().find(|code| !to.starts_with(**code));
+        Ends {
+            from: from.copied().unwrap_or(UNNAMED_CLIENT).to_owned(),
+            to: to.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! The table on the terminal during a run: the figures so far, with their intervals.
+
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, Table};
+
+use edgelag_experiment::{CaseMetrics, CaseSummary, CaseTrials, summarize_overall};
+use edgelag_model::case::Metric;
+use edgelag_scenario::text::escape;
+
+use super::text::counted;
+use crate::text::numbers::{interval, value_text};
+
+/// The table of all finished trials, in at most `lines` lines.
+pub fn live_metrics(cases: &[CaseTrials], lines: usize) -> String {
+    let summary = summarize_overall(cases);
+    let started = cases.iter().filter(|case| !case.trials.is_empty());
+    let count = summary.cases().len();
+    let lines_per_case = (lines / count.max(1)).max(1);
+    let shown = if count > lines {
+        lines.saturating_sub(1)
+    } else {
+        count
+    };
+
+    let mut table = Table::new();
+    table.load_style(NOTHING);
+    for (case, summary) in started.zip(summary.cases()).take(shown) {
+        table.add_rows(rows(case, summary).into_iter().take(lines_per_case));
+    }
+    if let Some(names) = table.column_mut(0) {
+        names.set_padding((0, 1));
+    }
+    if let Some(values) = table.column_mut(2) {
+        values.set_cell_alignment(CellAlignment::Right);
+    }
+
+    match count - shown {
+        0 => table.trim_fmt(),
+        more => format!("{}\nand {more} more", table.trim_fmt()),
+    }
+}
+
+/// A row for each figure; the first one has the name of the case.
+fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
+    let metrics = CaseMetrics::new(case.case, summary);
+    let mut title = title(case);
+
+    let mut rows = Vec::new();
+    for metric in Metric::DEFAULTS {
+        if let Ok(value) = metrics.get(metric) {
+            rows.push([
+                std::mem::take(&mut title),
+                metric.label(),
+                value_text(metric, &value, 0),
+                interval(metric, &value),
+            ]);
+        }
+    }
+    rows
+}
+
+/// The case and the number of finished trials.
+fn title(case: &CaseTrials) -> String {
+    let trials = counted(&case.trials.len().to_string(), "trial");
+    match case.case.label.as_str() {
+        "" => trials,
+        label => format!("{} · {trials}", escape(label)),
+    }
+}

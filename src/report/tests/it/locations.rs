@@ -1,0 +1,441 @@
+//! Tables of single locations: they add up to the total, distances match the scenario, and writes
+//! propagate as the caches allow.
+
+pub(crate) mod tables;
+
+use std::collections::BTreeMap;
+
+use indoc::indoc;
+
+use edgelag_base::{LocationIx, Time};
+use edgelag_model::case::Case;
+use edgelag_model::network::Leg;
+use edgelag_sim::counters::LogHistogram;
+use edgelag_test_support::generator::Scenarios;
+use edgelag_test_support::lab::{load, load_with_file, trials};
+use edgelag_test_support::scenario_text::scenario;
+
+use tables::{Row, Tables};
+
+/// The legs between a client and its coordinator or cache.
+pub(crate) const REQUEST: [Leg; 2] = [Leg::Request, Leg::Response];
+
+/// The typical time of two legs between the locations with these names, in seconds.
+pub(crate) fn round_trip(case: &Case, legs: [Leg; 2], from: &str, to: &str) -> f64 {
+    let time = case
+        .network
+        .median_round_trip(legs, location(case, from), location(case, to));
+    time.as_secs_f64()
+}
+
+fn location(case: &Case, name: &str) -> LocationIx {
+    let position = case.locations.iter().position(|known| known.name == name);
+    LocationIx::from_position(position.expect("it is there"))
+}
+
+/// The steps of curves of single locations: five per decade from one microsecond on.
+fn is_step(seconds: f64) -> bool {
+    (0..70).any(|step| LogHistogram::upper_bound(step).as_secs_f64() == seconds)
+}
+
+/// The value at `here` of a step curve with the columns `at` and `value`; 0 before its first point.
+fn share_at(points: &[&Row], at: &str, value: &str, here: f64) -> f64 {
+    let last = points
+        .iter()
+        .rfind(|row| row.number(at) <= here * (1.0 + 1e-6));
+    last.map_or(0.0, |row| row.number(value))
+}
+
+/// Shares of locations have six digits.
+#[track_caller]
+fn assert_adds_up(of_locations: f64, whole: f64, n: f64, what: &str) {
+    assert!(
+        (of_locations - whole).abs() <= 2e-6 * n + 1e-6,
+        "{what}: {of_locations} for {whole} of {n}"
+    );
+}
+
+/// Compares the distributions at single locations with the total, at the steps of both.
+fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> usize {
+    let mut by_key: BTreeMap<Vec<String>, BTreeMap<String, Vec<&Row>>> = BTreeMap::new();
+    for row in rows {
+        let key = keys.iter().map(|key| row.text(key).to_owned()).collect();
+        by_key
+            .entry(key)
+            .or_default()
+            .entry(row.text("location").to_owned())
+            .or_default()
+            .push(row);
+    }
+
+    let mut tried = 0;
+    for (key, mut by_location) in by_key {
+        let all = by_location
+            .remove("*")
+            .expect("there are rows of all locations");
+        for row in all.into_iter().filter(|row| is_step(row.number(at))) {
+            let here = row.number(at);
+            let mut sum = 0.0;
+            let mut n = 0.0;
+            for points in by_location.values() {
+                let count = points[0].number("n");
+                sum += share_at(points, at, value, here) * count;
+                n += count;
+            }
+            assert_eq!(n, row.number("n"), "{key:?}");
+            assert_adds_up(sum, row.number(value) * n, n, &format!("{key:?} at {here}"));
+            tried += 1;
+        }
+    }
+
+    tried
+}
+
+/// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies
+/// over time, propagated writes, and operations.
+#[test]
+#[ignore = "slow"]
+fn locations_add_up_to_the_total() {
+    let mut stale = 0.0;
+    let mut tried_overdue = 0;
+    let mut tried_behind = 0;
+    let mut tried_spread = 0;
+    let mut tried_visibility = 0;
+    let mut tried_timelines = 0;
+    Scenarios::simultaneous_events().check(120, |sample| {
+        let tables = Tables::new(&sample.text());
+        for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
+            assert_eq!(sums.total, sums.locations, "{cause}");
+            stale += sums.total;
+        }
+
+        let overdue = tables.rows("staleness.csv", "measure", "overdue_s");
+        tried_overdue +=
+            distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
+
+        let behind = tables.rows("staleness.csv", "at_most", "0");
+        tried_behind += distributions_add_up(
+            &behind,
+            &["namespace", "measure"],
+            "at_most",
+            "share_of_reads",
+        );
+
+        let spread = tables.rows("visibility.csv", "source", "locations");
+        tried_spread += distributions_add_up(&spread, &["namespace"], "t_s", "p_fresh");
+
+        tried_visibility += visibility_adds_up(&tables);
+        tried_timelines += timelines_add_up(&tables);
+    });
+
+    assert!(stale > 10_000.0, "{stale} stale reads");
+    assert!(tried_overdue > 100, "{tried_overdue}");
+    assert!(tried_behind > 100, "{tried_behind}");
+    assert!(tried_spread > 100, "{tried_spread}");
+    assert!(tried_visibility > 100, "{tried_visibility}");
+    assert!(tried_timelines > 100, "{tried_timelines}");
+}
+
+/// Returns the number of comparisons.
+fn visibility_adds_up(tables: &Tables) -> usize {
+    let counts = tables.sums("visibility.csv", "source", |row| row.number("n"));
+    let fresh_counts = tables.sums("visibility.csv", "source", |row| {
+        row.number("p_fresh") * row.number("n")
+    });
+
+    let mut tried = 0;
+    for (source, count) in counts {
+        if source == "reads" || source == "probe" {
+            let fresh = &fresh_counts[&source];
+            assert_eq!(count.total, count.locations, "{source}");
+            assert_adds_up(fresh.locations, fresh.total, count.total, &source);
+            tried += 1;
+        }
+    }
+    tried
+}
+
+/// Returns the number of comparisons.
+fn timelines_add_up(tables: &Tables) -> usize {
+    let counts = tables.sums("timeline.csv", "metric", |row| row.number("n"));
+    let sums = tables.sums("timeline.csv", "metric", |row| {
+        row.number("value") * row.number("n")
+    });
+
+    let mut tried = 0;
+    for (metric, count) in counts {
+        if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&metric.as_str()) {
+            let sum = &sums[&metric];
+            assert_eq!(count.total, count.locations, "{metric}");
+            assert!(
+                (sum.locations / sum.total - 1.0).abs() < 1e-5 || sum.total == sum.locations,
+                "{metric}"
+            );
+            tried += 1;
+        }
+    }
+
+    tried
+}
+
+/// The writes among which `why` looks for a typical stale read: at no location does one of them
+/// take longer than the longest recorded time.
+#[test]
+#[ignore = "slow"]
+fn sampled_writes_are_included_in_the_counts() {
+    let mut checked = 0;
+    Scenarios::simultaneous_events().check(60, |sample| {
+        let text = sample.text();
+        let curves = Tables::new(&text).rows("visibility.csv", "source", "locations");
+        let case = &sample.scenario().cases[0];
+
+        for (namespace, tally) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {
+            for write in tally.spread.by_time_taken() {
+                assert!(write.committed >= write.began);
+
+                for (&reader, since) in namespace.visibility.readers.iter().zip(&write.since) {
+                    let last_point = curves.iter().rfind(|point| {
+                        point.text("namespace") == namespace.name
+                            && point.text("location") == case.locations[reader].name
+                    });
+                    let longest = last_point.expect("it is counted there").number("t_s");
+                    assert!(since.since(write.committed).as_secs_f64() <= longest * 1.001 + 1e-6);
+                    checked += 1;
+                }
+            }
+        }
+    });
+    assert!(checked > 100, "{checked} times");
+}
+
+/// By hand: a city reads its key every second. A fetch takes 100 ms, and entries are valid for ten
+/// seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write takes
+/// 50 ms to the only replica and is served when the old entry has expired.
+#[test]
+fn a_write_is_served_when_the_old_entry_has_expired() {
+    let text = scenario()
+        .top_level("start = 'cold'")
+        .seed(5)
+        .trials(2)
+        .times("20s", "400s")
+        .network("rtt.constant = '100ms'")
+        .namespace("kv")
+        .replicas("hub", "single = {}")
+        .with("cache.edge.ttl = '10s'")
+        .visibility("writes = 1, delays = []")
+        .clients("readers", "a b", "arrivals.every = '1s'")
+        .writers("c", "0.2/s");
+
+    let text = text.text();
+    let case = &load(&text).cases[0];
+    let trials = trials(&text);
+    let writes = trials[0].namespaces[0].spread.by_time_taken();
+
+    let mut longest = 0.0_f64;
+    for write in writes {
+        assert_eq!(write.from, location(case, "c"));
+        assert_eq!(write.since.len(), 2, "two places have readers");
+        assert!((write.committed.since(write.began).as_secs_f64() - 0.05).abs() < 1e-6);
+
+        for &since in &write.since {
+            // The phase of this city's client within each second.
+            let phase = (since.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
+            assert!(
+                since == write.committed || (0.0..1.0).contains(&phase),
+                "{phase} s"
+            );
+            longest = longest.max(since.since(write.committed).as_secs_f64());
+        }
+    }
+
+    assert!(
+        (9.0..10.1).contains(&longest),
+        "of 32 writes one is made soon after a fill: {longest} s"
+    );
+
+    let followed = Tables::new(&text).rows("visibility.csv", "source", "locations");
+    assert!(followed.iter().any(|row| row.text("location") == "b"));
+    assert!(
+        followed.iter().all(|row| row.text("location") != "hub"),
+        "there are no readers"
+    );
+}
+
+const TIERS: &str = r#"
+seed = 1
+trials = 1
+duration = "10s"
+locations.own."=cell()" = { latitude = 10, longitude = 20 }
+locations.own.nowhere = { latitude = -1.5, longitude = 0 }
+network.rtt.geo = { profile = "backbone" }
+[namespace.kv]
+keys.count = 10
+replicas = ["FRA", "nowhere", "aws:us-east-1"]
+replication.primary-backup = { primary = "FRA" }
+cache.edge.ttl = "1s"
+cache.upper = { ttl = "1s", at = ["FRA", "SIN"] }
+timeout = "1s"
+[fault.outage]
+what.replica-down.at = "nowhere"
+start = "2s"
+for = "3500ms"
+[client.users]
+at = ["LHR", "NRT", "=cell()"]
+per_location = true
+namespace = "kv"
+arrivals.poisson = "1/s"
+[client.writers]
+at = "NRT"
+namespace = "kv"
+arrivals.poisson = "1/s"
+mix.write = 1
+"#;
+
+/// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in
+/// Singapore.
+#[test]
+fn readers_use_the_nearest_upper_tier() {
+    let case = &load(TIERS).cases[0];
+    let upper = case.namespaces[0].upper.as_ref().unwrap();
+
+    for (reader, expected) in [("LHR", "FRA"), ("NRT", "SIN"), ("=cell()", "FRA")] {
+        let serving = upper.serving[location(case, reader)];
+        assert_eq!(upper.at[usize::from(serving)], location(case, expected));
+    }
+}
+
+#[test]
+fn outages_are_listed_and_tables_without_rows_are_not_written() {
+    let outage =
+        "[fault.outage]\nwhat.replica-down.at = \"nowhere\"\nstart = \"2s\"\nfor = \"3500ms\"\n";
+    let without_outage = Tables::new(&TIERS.replace(outage, ""));
+    assert!(without_outage.has("summary.csv") && !without_outage.has("faults.csv"));
+
+    let tables = Tables::new(TIERS);
+    let [outage] = &tables.all("faults.csv")[..] else {
+        panic!("there is one fault");
+    };
+    assert_eq!(outage.text("trial"), "*");
+    assert_eq!(outage.text("location"), "nowhere");
+    assert_eq!(outage.text("kind"), "replica-down");
+    assert_eq!(outage.text("from_s"), "2");
+    assert_eq!(outage.text("to_s"), "5.5");
+}
+
+/// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe
+/// along the great circle. The test calculates distances by the spherical law of cosines.
+#[test]
+fn links_have_the_delay_of_the_geographic_model() {
+    let case = &load(TIERS).cases[0];
+    let london = case.locations[location(case, "LHR")].coordinates.unwrap();
+    let frankfurt = case.locations[location(case, "FRA")].coordinates.unwrap();
+    let lat_a = london.latitude_deg().to_radians();
+    let lon_a = london.longitude_deg().to_radians();
+    let lat_b = frankfurt.latitude_deg().to_radians();
+    let lon_b = frankfurt.longitude_deg().to_radians();
+    let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
+    let hundreds_of_km = 63.71 * cosine.acos();
+
+    assert!(
+        (hundreds_of_km - 6.54).abs() < 0.02,
+        "654 km, by any table of flights"
+    );
+
+    let millis = round_trip(case, REQUEST, "LHR", "FRA") * 1e3;
+    assert!((millis - 0.75 - 2.05 * hundreds_of_km).abs() < 1e-3);
+}
+
+/// Legs with separate delays: 10 ms there and 30 ms back.
+#[test]
+fn links_have_the_delays_of_their_legs() {
+    let legs = indoc! {"
+        network.legs.request.constant = '10ms'
+        network.legs.response.constant = '30ms'
+        network.legs.write_request.constant = '5ms'"};
+    let text = TIERS.replace(r#"network.rtt.geo = { profile = "backbone" }"#, legs);
+    let case = &load(&text).cases[0];
+
+    assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.04);
+    let replication = [Leg::WriteRequest, Leg::WriteAck];
+    assert_eq!(round_trip(case, replication, "FRA", "nowhere"), 0.005);
+}
+
+/// The mean latency of reads in seconds, with this matrix of round trips.
+fn mean_latency(text: &str, matrix: &str) -> f64 {
+    let latency = Tables::with_file(text, matrix).rows("summary.csv", "metric", "latency");
+    let mean = latency.iter().find(|row| row.text("stat") == "mean");
+    mean.expect("reads have a latency").number("value")
+}
+
+/// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in
+/// Frankfurt; half of each is one way. By measurements there, Paris is nearer to London than
+/// Frankfurt, but not by the full round trip (4 + 20 ms).
+#[test]
+fn links_of_an_asymmetric_matrix_match_read_latencies() {
+    let text = r#"
+        trials = 1
+        duration = "20s"
+        network.rtt.matrix = "rtt.csv"
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["FRA", "CDG"]
+        replication.quorum = { r = 1, w = 1, reads_to = "nearest" }
+        [client.c]
+        at = "LHR"
+        namespace = "kv"
+        arrivals.every = "1s"
+    "#;
+
+    let matrix = indoc! {"
+        from,to,rtt_ms
+        LHR,FRA,10
+        FRA,LHR,30
+        FRA,FRA,0
+        LHR,CDG,8
+        CDG,LHR,40
+        CDG,FRA,5
+    "};
+    let case = &load_with_file(text, matrix).cases[0];
+    assert_eq!(round_trip(case, REQUEST, "LHR", "FRA"), 0.02);
+
+    let mean = mean_latency(text, matrix);
+    assert!((mean - 0.02).abs() < 1e-9);
+}
+
+/// Matrices as clouds publish them, with 82 ms between both locations: with the locations in the
+/// first row and column; half of it, with decimal commas; with a pair in each row and percentiles;
+/// with times in one direction.
+#[test]
+fn published_matrices_are_read() {
+    let text = r#"
+        trials = 1
+        duration = "20s"
+        network.rtt.matrix = "rtt.csv"
+        locations.own = { "East US" = {}, "West Europe" = {} }
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["West Europe"]
+        replication.single = {}
+        [client.c]
+        at = "East US"
+        namespace = "kv"
+        arrivals.every = "1s"
+    "#;
+
+    for matrix in [
+        indoc! {"
+            Source,East US,West Europe
+            East US,,82
+            West Europe,-,
+        "},
+        "RTT (ms);East US;West Europe\nEast US;0,4;\nWest Europe;82,0;0,4\n",
+        "Region,Source region,Destination region,Median latency (ms)\nx,West Europe,East US,82.0\n",
+        "to\tfrom\tp99_ms\tp50_ms\nWest Europe\tEast US\t82,0001\t82,0\n",
+        "from,to,one way (ms)\nEast US,West Europe,41\n",
+        "Region A,Region B,Latency\nEast US,West Europe,82 ms\n",
+        "from,to,p50_us\nEast US,West Europe,82000\n",
+    ] {
+        let mean = mean_latency(text, matrix);
+        assert!((mean - 0.082).abs() < 1e-5, "{mean} s\n{matrix}");
+    }
+}

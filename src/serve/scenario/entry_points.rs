@@ -1,0 +1,80 @@
+//! Finds locations and namespaces by the names in requests.
+
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::Case;
+use edgelag_model::topology;
+
+/// An error names at most this many locations.
+const LISTED_LOCATIONS: usize = 30;
+
+/// Where an operation enters.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct EntryPoint {
+    pub(crate) namespace: NamespaceIx,
+    /// The name that the client uses for the namespace. Each such name has keys of its own.
+    pub(crate) name: String,
+    pub(crate) location: LocationIx,
+}
+
+/// A name that the scenario does not have.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum UnknownName {
+    #[error("unknown location {name}; the scenario has {}", known.join(", "))]
+    Location { name: String, known: Vec<String> },
+    #[error("name a namespace of the scenario: {}", known.join(", "))]
+    Namespace { known: Vec<String> },
+}
+
+/// The location with exactly this name.
+pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
+    let position = case
+        .locations
+        .iter()
+        .position(|location| location.name == name);
+    position.map(LocationIx::from_position)
+}
+
+/// The location with this name, or that of a city or another airport.
+pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, UnknownName> {
+    let found = topology::find_location(&case.locations, name);
+    if let Some(location) = found.filter(|&at| !case.locations[at].is_node()) {
+        return Ok(location);
+    }
+
+    let locations = case.locations.iter().filter(|location| !location.is_node());
+    let mut names = locations.map(|location| location.name.clone());
+    let mut known: Vec<String> = names.by_ref().take(LISTED_LOCATIONS).collect();
+    if names.next().is_some() {
+        known.push("…".to_owned());
+    }
+    Err(UnknownName::Location {
+        name: name.to_owned(),
+        known,
+    })
+}
+
+/// The first replica of the namespace with this name. If the scenario has only one namespace, any
+/// name stands for a store like it.
+pub(crate) fn central_entry_point(
+    case: &Case,
+    name: Option<&str>,
+) -> Result<EntryPoint, UnknownName> {
+    let names = case.namespaces.iter().map(|namespace| &namespace.name);
+    let position = if case.namespaces.len() == 1 {
+        Some(0)
+    } else {
+        names.clone().position(|other| Some(other.as_str()) == name)
+    };
+    let Some(position) = position else {
+        return Err(UnknownName::Namespace {
+            known: names.cloned().collect(),
+        });
+    };
+
+    let namespace = &case.namespaces[position];
+    Ok(EntryPoint {
+        namespace: NamespaceIx::from_position(position),
+        name: name.unwrap_or(&namespace.name).to_owned(),
+        location: namespace.placement.at[0],
+    })
+}

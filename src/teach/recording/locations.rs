@@ -1,0 +1,72 @@
+//! The locations of a recording.
+
+use serde::Serialize;
+
+use edgelag_base::geography::Coordinates;
+use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_model::case::Case;
+use edgelag_model::topology::{edge_cities, find};
+
+/// A location as the map shows it.
+#[derive(Clone, Debug, Serialize)]
+pub struct Location {
+    /// Its name in the scenario.
+    pub name: String,
+    /// The city of a built-in location.
+    pub(crate) city: Option<&'static str>,
+    /// North is positive; `None` without coordinates.
+    pub(crate) latitude: Option<f64>,
+    /// East is positive; `None` without coordinates.
+    pub(crate) longitude: Option<f64>,
+    /// What the namespace has there: `clients`, `upper`, and `primary` or `replica`.
+    pub(crate) roles: Vec<&'static str>,
+}
+
+/// All locations of a case, with their roles for a namespace.
+pub(super) fn locations(case: &Case, index: NamespaceIx) -> Vec<Location> {
+    let mut locations = Vec::new();
+    for (position, location) in case.locations.iter().enumerate() {
+        locations.push(Location {
+            name: location.name.clone(),
+            city: city(&location.name),
+            latitude: location.coordinates.map(Coordinates::latitude_deg),
+            longitude: location.coordinates.map(Coordinates::longitude_deg),
+            roles: roles(case, index, LocationIx::from_position(position)),
+        });
+    }
+    locations
+}
+
+fn roles(case: &Case, index: NamespaceIx, location: LocationIx) -> Vec<&'static str> {
+    let namespace = &case.namespaces[index];
+    let placement = &namespace.placement;
+
+    let mut roles = Vec::new();
+    if case
+        .clients(index)
+        .any(|clients| clients.at.contains(&location))
+    {
+        roles.push("clients");
+    }
+    if let Some(upper) = &namespace.upper
+        && upper.at.contains(&location)
+    {
+        roles.push("upper");
+    }
+
+    let leader = namespace.policy.leader(placement);
+    if leader.is_some_and(|leader| placement.at[leader] == location) {
+        roles.push("primary");
+    } else if placement.at.contains(&location) {
+        roles.push("replica");
+    }
+    roles
+}
+
+/// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
+/// are London.
+pub(crate) fn city(name: &str) -> Option<&'static str> {
+    let named_after = || edge_cities().find(|location| location.city.eq_ignore_ascii_case(name));
+    let location = find(name).or_else(named_after)?;
+    Some(location.city)
+}

@@ -1,0 +1,104 @@
+//! Terminal, page, JSON and Markdown have the same summary.
+
+use serde_json::Value;
+use unicode_width::UnicodeWidthStr;
+
+use edgelag_test_support::generator::part::{Part, all, fields, maybe, number, one_of, set};
+use edgelag_test_support::generator::{Context, Feature, Sample, Scenarios, policy};
+
+use crate::edgelag::Folder;
+use crate::summaries::{self, stored_summary};
+
+/// Two to four random systems for the same small workload, some with faults, caches or prices.
+fn comparisons() -> Scenarios {
+    Scenarios::simple()
+        .trials(2..=6)
+        .replicas(3..=3)
+        .policies(&[policy::multi_primary])
+        .mixes(&["read = 0.8, write = 0.2"])
+        .never(Feature::HeavyTails)
+        .without("warmup")
+        .replace("duration", "4s")
+        .with_in_context(|context| {
+            let cut = all([
+                set("what.partition.at", context.replica()),
+                fields("start = '1s', for = '2s'"),
+            ]);
+            let system = system(context);
+            all([
+                maybe(33, set("fault.cut", cut)),
+                set("variant.'system 0'", system.clone()),
+                set("variant.'system 1'", system.clone()),
+                maybe(67, set("variant.'system 2'", system.clone())),
+                maybe(33, set("variant.'system 3'", system)),
+            ])
+        })
+}
+
+fn system(context: &Context) -> Part {
+    let quorum = all([
+        set("quorum.r", number(1..=3)),
+        set("quorum.w", number(1..=3)),
+    ]);
+    let backups = set("primary-backup.primary", context.replica());
+    let price = one_of([set("reads.each_million", 1), set("list", "rds-postgresql")]);
+
+    let namespace = all([
+        set("replication", one_of([backups, quorum.clone(), quorum])),
+        maybe(67, set("cache.edge.ttl", one_of(["1s", "1min"]))),
+        maybe(67, set("price", price)),
+    ]);
+    set("namespace.kv", namespace)
+}
+
+/// The answer of a comparison in all forms. Returns whether anything differs.
+#[track_caller]
+fn assert_one_summary(sample: &Sample) -> bool {
+    let folder = Folder::empty().file("case.toml", sample.text());
+    let compare = |format: &str| {
+        let command = format!("run case.toml -o out --format {format}");
+        folder.edgelag(&command).run().exits(0)
+    };
+
+    let terminal = compare("human");
+    summaries::assert_one_summary(&folder, &terminal);
+    let terminal = terminal.stdout();
+    assert!(
+        terminal.lines().all(|line| line.width() <= 100),
+        "{terminal}"
+    );
+
+    let verdict = stored_summary(&folder).lines;
+    let json = compare("json").json();
+    assert_eq!(json["summary"], Value::from(verdict.clone()));
+
+    let markdown = compare("markdown").stdout().replace('\\', "");
+    let items = markdown.lines().filter_map(|line| line.strip_prefix("- "));
+    assert_eq!(items.take(verdict.len()).collect::<Vec<_>>(), verdict);
+
+    verdict
+        .iter()
+        .any(|line| !line.starts_with("No clear difference"))
+}
+
+/// Returns the number of comparisons with a difference.
+fn assert_one_summary_of(cases: usize) -> usize {
+    let mut with_difference = 0;
+    comparisons().check(cases, |sample| {
+        with_difference += usize::from(assert_one_summary(sample));
+    });
+    with_difference
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_forms_give_one_answer() {
+    assert!(assert_one_summary_of(8) > 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_forms_give_one_answer_to_100_comparisons() {
+    let with_difference = assert_one_summary_of(100);
+    assert!(with_difference > 33, "{with_difference} have a difference");
+}

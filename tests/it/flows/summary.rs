@@ -1,0 +1,159 @@
+//! What the results of a run say about flows.
+
+use indoc::indoc;
+
+use crate::edgelag::Folder;
+use crate::summaries::{cell, setup, summary_of};
+
+/// A page is cached for T = 600 s, and names assets that are not cached. With visits at the rate
+/// λ = 0.1/s and assets kept for R, each deployment breaks λ²(T − R)² / (2(1 + λT)) of the 360
+/// visits of an hour at an edge: a share of 2.277e-7 (600 − R)². There are over 100 deployments.
+const DEPLOYMENT: &str = r#"
+trials = 10
+duration = "13h"
+[namespace.pages]
+keys.count = 1
+replicas = ["IAD"]
+replication.single = {}
+cache.edge.ttl = "10min"
+[namespace.assets]
+keys.count = 1
+replicas = ["IAD"]
+replication.single = {}
+[client.deploy]
+at = "IAD"
+arrivals.every = "1h"
+steps = [{ write = "assets" }, { write = "pages" }]
+[client.visitors]
+at = ["SJC", "FRA", "NRT"]
+per_location = true
+arrivals.poisson = "6/min"
+steps = [{ read = "pages" }, { read = "assets", keep = "1min" }]
+"#;
+
+/// A write reaches Frankfurt after 4.01 s and less than 80 ms on the way, and is answered at once.
+const SIGNUP: &str = r#"
+trials = 4
+duration = "200s"
+[namespace.db]
+keys.count = 10_000
+replicas = ["IAD", "FRA"]
+[namespace.db.replication.primary-backup]
+primary = "IAD"
+mode = "asynchronous"
+read_from = "nearest"
+lag = "4.01s"
+[client.signup]
+at = "IAD"
+arrivals.poisson = "1/s"
+steps = [{ write = "db" }, { read = "db", at = "FRA", after = "200ms" }]
+"#;
+
+#[test]
+fn untested_flows_have_not_passed() {
+    let nothing = DEPLOYMENT.replace(r#"keep = "1min""#, r#"requires = "nothing""#);
+    let never = DEPLOYMENT.replace(
+        r#"arrivals.every = "1h""#,
+        r#"arrivals.poisson = "0.000001/h""#,
+    );
+
+    for scenario in [nothing, never] {
+        let said = summary_of(&scenario, "--trials 2", 0).to_text(&[]);
+        assert!(!said.contains("Failed flows"), "{said}");
+        summary_of(&scenario, "--trials 2 --require flow_failures<1%", 3);
+    }
+}
+
+/// Each flow is one write and three reads, of which none begins in another city.
+#[test]
+fn steps_are_operations_but_no_further_users() {
+    let scenario = SIGNUP.replace(r#"at = "FRA", after"#, r#"keys = 3, at = "FRA", after"#);
+    let summary = summary_of(&scenario, "", 0);
+
+    assert!(setup(&summary, "Traffic").starts_with("3 reads/s · 1 write/s · from Washington · "));
+    assert_eq!(
+        setup(&summary, "Flow"),
+        "signup: from Washington, write db, then read db in Frankfurt after 200 ms (3 keys)"
+    );
+}
+
+/// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1% of all flows meet more than
+/// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and breaks all flows meanwhile.
+const LOG: &str = r#"
+require = ["flow_failures < 0.1%"]
+trials = 5
+warmup = "10s"
+duration = "130s"
+[namespace.db]
+keys.count = 10_000
+replicas = ["IAD", "FRA"]
+[namespace.db.replication.primary-backup]
+primary = "IAD"
+read_from = "nearest"
+fan_out = "log"
+replay_lag = { p50 = "100ms", p99 = "2s" }
+[client.users]
+at = "IAD"
+arrivals.poisson = "3/s"
+steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
+"#;
+
+/// A threshold of 0.1% needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
+#[test]
+#[ignore = "slow"]
+fn flows_in_one_episode_of_lag_are_not_independent() {
+    let folder = Folder::empty().file("s.toml", LOG);
+    let _ = folder.edgelag("run s.toml -o out -q --set after=30s").run();
+    assert!(
+        folder
+            .text("out/thresholds.csv")
+            .contains("too_few_samples")
+    );
+}
+
+/// Workers KV takes one write of a key per second, so many of these changes fail.
+#[test]
+fn a_writer_that_only_fails_does_not_hide_the_readers() {
+    let scenario = r#"
+extends = "cards/workers-kv.toml"
+trials = 2
+[client.editor]
+at = "IAD"
+arrivals.poisson = "3/s"
+steps = [{ write = "kv", key = "product" }, { write = "kv", key = "index" }]
+[client.users]
+at = "edges"
+per_location = true
+arrivals.poisson = "0.5/s"
+steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_version = true, keep = "1h" }]
+"#;
+    let summary = summary_of(scenario, "", 0);
+    assert_eq!(
+        cell(&summary, "Failed flows (editor)", "main cause"),
+        "request error"
+    );
+    assert_ne!(cell(&summary, "Failed flows (users)", "value"), "");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
+    let fault = indoc! {r#"
+        [fault.down]
+        what.replica-down.namespaces = ["assets"]
+        start = "2h"
+        for = "10min""#};
+    let lines = summary_of(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
+    assert!(
+        lines[0].ends_with("during the fault: 100% (request error)"),
+        "{lines:#?}"
+    );
+}
+
+/// Pages never expire, so flows break from 50 h on. That time passes before the measurement.
+#[test]
+#[ignore = "slow"]
+fn a_short_run_sees_what_breaks_after_keep() {
+    let options = "--set ttl=never --set keep=50h --duration 3h --require flow_failures<50%";
+    summary_of(DEPLOYMENT, options, 1);
+}

@@ -1,0 +1,267 @@
+//! Cities: their names in scenarios, their populations as weights, and the list of built-in
+//! locations.
+
+use std::collections::BTreeMap;
+
+use snapbox::str;
+
+use edgelag_test_support::lab::load_with;
+use edgelag_test_support::scenario_text::SMALL;
+use edgelag_test_support::snapshot::assert_text;
+
+use crate::edgelag::Folder;
+
+/// The edges of the small scenario.
+const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
+
+/// The locations of the clients of the small scenario with these settings, and the rate of each.
+fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
+    let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
+    let case = load_with(SMALL, &settings).cases.remove(0);
+
+    let mut locations = Vec::new();
+    let mut rates = Vec::new();
+    for stream in &case.populations[0].streams {
+        locations.push(case.locations[stream.location].name.clone());
+        rates.push(stream.per_second);
+    }
+    (locations, rates)
+}
+
+/// A city, the code of a metropolitan area and another airport stand for their locations, wherever
+/// a scenario names one.
+#[test]
+fn cities_name_locations() {
+    let (locations, rates) = locations_and_rates(&[
+        "locations.edges = ['london', 'nyc', 'HND']",
+        "namespace.kv.replicas = ['Frankfurt', 'Washington', 'Singapore']",
+        "namespace.kv.replication = { primary-backup = { primary = 'Frankfurt' } }",
+        "client.users.at = { LON = 1, 'New York' = 2, NRT = 1 }",
+        r#"require = ['stale_rate{location="Tokyo"} < 10%']"#,
+    ]);
+
+    assert_eq!(locations, ["LHR", "JFK", "NRT"]);
+    assert_eq!(rates, [10.0, 20.0, 10.0]);
+}
+
+/// Of 20 operations per second, 15 go to Japan. There they are split in proportion to the 37,393
+/// and 19,165 thousand people that the UN gives for Tokyo and Osaka in 2020.
+#[test]
+fn a_country_divides_its_weight_by_population() {
+    let (locations, rates) =
+        locations_and_rates(&["client.users.at = { Japan = 3, 'us-east-1' = 1 }"]);
+
+    assert_eq!(locations, ["NRT", "KIX", "FUK", "OKA", "aws:us-east-1"]);
+    assert!((rates[0] / rates[1] - 37_393.0 / 19_165.0).abs() < 1e-9);
+    assert!((rates[..4].iter().sum::<f64>() - 30.0).abs() < 1e-9);
+    assert!((rates[4] - 10.0).abs() < 1e-9);
+}
+
+/// The summary repeats the scenario's names, and the results do not depend on them.
+#[test]
+fn spelling_changes_only_the_names_in_the_summary() {
+    let run = |replicas: &str| {
+        let folder = Folder::empty().file("s.toml", SMALL);
+        let command = folder
+            .edgelag("run s.toml --out out --regions")
+            .arg(replicas);
+        let summary = command.run().exits(0).stdout();
+        (summary, folder.text("out/summary.csv"))
+    };
+    let (by_name, table_by_name) = run("Virginia,Frankfurt,eu-west-1");
+    let (by_code, table_by_code) = run("aws:us-east-1,fra,aws:eu-west-1");
+
+    assert_eq!(table_by_name, table_by_code);
+    for name in ["Virginia", "Frankfurt", " eu-west-1"] {
+        assert!(by_name.contains(name), "{by_name}");
+    }
+    for name in ["aws:us-east-1", "Frankfurt"] {
+        assert!(by_code.contains(name), "{by_code}");
+    }
+}
+
+/// The five largest agglomerations of the world according to the UN: Tokyo, Delhi, Shanghai, São
+/// Paulo, Mexico City.
+#[test]
+fn edges_can_be_the_largest_cities() {
+    let (locations, _) = locations_and_rates(&["locations.edges = { top = 5 }"]);
+    assert_eq!(locations, ["NRT", "DEL", "PVG", "GRU", "MEX"]);
+}
+
+fn errors_with_edges(edges: &str) -> String {
+    let folder = Folder::empty().file("s.toml", SMALL.replace(EDGES, edges));
+    folder.edgelag("check s.toml").run().exits(2).stderr()
+}
+
+#[test]
+fn invalid_cities_are_reported() {
+    assert_text(
+        errors_with_edges("edges = { top = 0 }"),
+        str![[r#"
+error: `top` is 0; it must be from 1 to 340
+ --> s.toml:6:9
+  |
+6 | edges = { top = 0 }
+  |         ^^^^^^^^^^^
+
+"#]],
+    );
+    assert_text(
+        errors_with_edges("edges = { tops = 4 }"),
+        str![[r#"
+error: unknown key `tops`
+ --> s.toml:6:11
+  |
+6 | edges = { tops = 4 }
+  |           ^^^^ not a key of `locations.edges`
+  |
+  = help: did you mean `top`?
+
+"#]],
+    );
+}
+
+/// The output of `list locations`.
+fn listed(filter: &str) -> String {
+    Folder::empty()
+        .edgelag(&format!("list locations {filter}"))
+        .run()
+        .exits(0)
+        .stdout()
+}
+
+/// The first cell of each row of [`listed`].
+fn listed_codes(filter: &str) -> Vec<String> {
+    listed(filter)
+        .lines()
+        .skip(1)
+        .map_while(|row| row.split_whitespace().next())
+        .map(str::to_owned)
+        .collect()
+}
+
+/// A filter that equals a cell selects only those rows; otherwise a part of a cell suffices.
+#[test]
+fn locations_are_listed() {
+    assert_eq!(listed_codes("").len(), 344 + 108);
+    assert_eq!(listed_codes("nyc"), ["JFK"]);
+    assert!(listed_codes("london").contains(&"LHR".to_owned()));
+    assert!(
+        !listed_codes("DE").contains(&"ADL".to_owned()),
+        "Adelaide is not in Germany"
+    );
+
+    assert!(listed("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n"));
+    assert!(listed("us-east-1").contains("Ashburn, Virginia"));
+    assert!(listed("Japan").contains("%  Osaka\n"));
+    assert!(listed("GND").contains(" ~4 k  "));
+
+    Folder::empty()
+        .edgelag("list locations atlantis")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: no built-in location matches `atlantis`
+  = help: search for a part of a code, a city, a country (DE) or a continent (Europe)
+
+"#]]);
+}
+
+fn explained_at(folder: &Folder, location: &str) -> String {
+    folder
+        .edgelag("why small.toml --format json --location")
+        .arg(location)
+        .run()
+        .exits(0)
+        .stdout()
+}
+
+/// `--location` accepts the same names as a scenario.
+#[test]
+#[ignore = "slow"]
+fn explanations_accept_cities() {
+    let folder = Folder::with_small();
+
+    assert_eq!(
+        explained_at(&folder, "frankfurt"),
+        explained_at(&folder, "FRA")
+    );
+    folder
+        .edgelag("why small.toml --location London")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: unknown location `London`
+  = help: available: FRA, IAD, SIN
+
+"#]]);
+}
+
+fn history_of_trace(rows: &str) -> String {
+    let poisson = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
+    let text = SMALL.replace(poisson, r#"trace.file = "t.csv""#);
+    let folder = Folder::empty()
+        .file("s.toml", text)
+        .file("t.csv", format!("time,location,key\n{rows}"));
+    folder
+        .edgelag("history export s.toml")
+        .run()
+        .exits(0)
+        .stdout()
+}
+
+#[test]
+fn traces_accept_cities() {
+    assert_eq!(
+        history_of_trace("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
+        history_of_trace("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
+    );
+}
+
+/// In five of ten cities, operations take 62 ms or less, and in the others 118 ms or more. The
+/// means of the trials' medians were 103 ms for reads and 60 ms for writes.
+#[test]
+#[ignore = "slow"]
+fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
+    let text = r#"
+        trials = 3
+        duration = "30s"
+        locations.edges = ["New York", "San Francisco", "Chicago", "London", "Frankfurt",
+                           "Sao Paulo", "Mumbai", "Singapore", "Tokyo", "Sydney"]
+        network.rtt.geo.profile = "backbone"
+        namespace.kv.keys = { count = 30_000, size = "500B" }
+        [client.users]
+        at = "edges"
+        per_location = true
+        namespace = "kv"
+        arrivals.poisson = "30/s"
+        mix = { read = 9, write = 1 }
+    "#;
+
+    let folder = Folder::empty().file("s.toml", text);
+    folder
+        .edgelag("run s.toml --on dynamodb-mrec,cassandra-local-quorum -q -o out")
+        .run()
+        .exits(0);
+
+    let mut medians: BTreeMap<[String; 2], BTreeMap<String, f64>> = BTreeMap::new();
+    let summary = folder.bytes("out/summary.csv");
+    for row in csv::Reader::from_reader(&summary[..]).deserialize() {
+        let row: BTreeMap<String, String> = row.unwrap();
+        if row["metric"] == "latency" && row["stat"] == "p50" {
+            let key = [row["case"].clone(), row["op"].clone()];
+            let by_location = medians.entry(key).or_default();
+            by_location.insert(row["location"].clone(), row["value"].parse().unwrap());
+        }
+    }
+
+    assert_eq!(medians.len(), 4);
+    for (key, mut by_location) in medians {
+        // The latencies within one city differ by a few milliseconds of service time.
+        let overall = by_location.remove("*").unwrap();
+        let is_of_a_location = by_location
+            .values()
+            .any(|city| (city - overall).abs() < 0.015);
+        assert!(is_of_a_location, "{key:?}: {overall} for {by_location:?}");
+    }
+}

@@ -1,0 +1,624 @@
+//! The summaries of scenarios that once led readers to a wrong conclusion.
+
+mod examples;
+mod properties;
+mod rare_writes;
+
+use indoc::{formatdoc, indoc};
+
+use edgelag_report::{RunSummary, TableCell, TableRow};
+use edgelag_test_support::fixtures::workloads::FEW_KEYS;
+use edgelag_test_support::scenario_text::SMALL;
+
+use crate::edgelag::{Folder, Ran};
+
+/// The summary that `run.json` stores in the results folder `out`.
+pub(crate) fn stored_summary(folder: &Folder) -> RunSummary {
+    let mut manifest = folder.json("out/run.json");
+    serde_json::from_value(manifest["summary"].take()).expect("a run has a summary")
+}
+
+/// The terminal and the page show the summary of `run.json`.
+#[track_caller]
+pub(crate) fn assert_one_summary(folder: &Folder, ran: &Ran) {
+    let summary = stored_summary(folder);
+    let terminal = ran.stdout();
+    assert!(
+        terminal.starts_with(&summary.to_text(&[])),
+        "{terminal}\n{summary:#?}"
+    );
+
+    let mut texts = summary.lines.clone();
+    for row in summary.tables.iter().flat_map(|table| &table.rows) {
+        texts.push(row.marked_name());
+        texts.extend(row.cells.iter().map(TableCell::marked_text));
+    }
+
+    let page = crate::report::page::words(&folder.text("out/report.html"));
+    for text in texts {
+        assert!(page.contains(&text), "the page lacks this: {text}");
+    }
+}
+
+/// Runs a scenario, and returns its summary.
+#[track_caller]
+pub(crate) fn summary_of(scenario: &str, options: &str, exit_code: i32) -> RunSummary {
+    let folder = Folder::empty().file("s.toml", scenario);
+    let ran = folder
+        .edgelag(&format!("run s.toml -o out {options}"))
+        .run()
+        .exits(exit_code);
+
+    assert_one_summary(&folder, &ran);
+    stored_summary(&folder)
+}
+
+/// The number that follows `before` in a sentence.
+#[track_caller]
+pub(crate) fn number_after(sentence: &str, before: &str) -> f64 {
+    let Some((_, rest)) = sentence.split_once(before) else {
+        panic!("no `{before}` in: {sentence}");
+    };
+    let digits = rest.split(|c: char| !c.is_ascii_digit() && c != '.').next();
+    digits.and_then(|it| it.parse().ok()).expect(sentence)
+}
+
+/// The text of a cell, by the name of its row and the start of its heading.
+#[track_caller]
+pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s str {
+    let found = summary.tables.iter().find_map(|table| {
+        let column = table
+            .columns
+            .iter()
+            .position(|it| it.heading.starts_with(heading))?;
+        Some(&table.rows.iter().find(|it| it.name == row)?.cells[column].text)
+    });
+    found.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
+}
+
+/// The first line of the setup that has this label.
+#[track_caller]
+pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
+    let mut facts = summary.setup.iter();
+    facts.find(|it| it.label == label).map_or("", |it| &it.text)
+}
+
+/// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
+/// each key changes every 600 s, so about 7% of the reads are stale.
+#[test]
+fn of_four_namespaces_the_one_that_is_read_is_the_subject() {
+    let summary = summary_of(include_str!("summaries/registry.toml"), "--trials 5", 0);
+    let first = &summary.lines[0];
+
+    assert!((4.0..11.0).contains(&number_after(first, "")), "{first}");
+    let longest = number_after(first, " are stale (change stream lag), for up to ");
+    assert!((45.0..=90.1).contains(&longest), "{first}");
+}
+
+/// The maximum of Workers KV is about its TTL of 60 s. CockroachDB is never stale.
+#[test]
+#[ignore = "slow"]
+fn a_maximum_does_not_tie_with_the_best() {
+    let summary = summary_of(
+        include_str!("summaries/three-systems.toml"),
+        "--minimize staleness.max --duration 130s",
+        0,
+    );
+    let lines = summary.lines.clone();
+    assert_eq!(lines[0], "Lowest max staleness: CockroachDB (never)");
+
+    let rows = summary.tables[0].rows.iter();
+    let names: Vec<String> = rows.map(TableRow::marked_name).collect();
+    assert_eq!(names[0], "▶ CockroachDB");
+    assert!(
+        names[1..].iter().all(|name| !name.starts_with('▶')),
+        "{names:?}"
+    );
+}
+
+/// Workers KV needs about 60 s, which is nearly the whole run, so few of its writes can be followed
+/// to their end. DynamoDB lags by about a second.
+#[test]
+#[ignore = "slow"]
+fn the_slowest_system_misses_the_threshold_although_the_run_is_short() {
+    let scenario = format!(
+        "require = ['staleness.p99 < 5s']\n{}",
+        include_str!("summaries/three-systems.toml")
+    );
+    let summary = summary_of(&scenario, "", 0);
+
+    let lines = summary.lines.clone();
+    assert_eq!(
+        lines[0],
+        "PASS: 2 of 3 cases pass: DynamoDB eventual and CockroachDB"
+    );
+    let last = lines.last().unwrap();
+    assert!(last.starts_with("Workers KV fails: "), "{lines:#?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
+    let scenario = include_str!("summaries/own-writes.toml");
+    let summary = summary_of(
+        &format!("require = ['flow_failures.read_your_writes == 0']\n{scenario}"),
+        "--trials 2",
+        3,
+    );
+    assert!(
+        summary.lines.clone()[0].starts_with("INCONCLUSIVE"),
+        "{summary:#?}"
+    );
+}
+
+/// The greatest p99 of reads in the first table, in milliseconds.
+fn slowest_reads(summary: &RunSummary) -> f64 {
+    let table = &summary.tables[0];
+    let p99 = table
+        .columns
+        .iter()
+        .position(|column| column.heading == "Read latency p99")
+        .unwrap();
+
+    let mut slowest: f64 = 0.0;
+    for row in &table.rows {
+        let text = row.cells[p99].text.trim_start_matches('~');
+        slowest = slowest.max(number_after(text, ""));
+    }
+    slowest
+}
+
+/// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
+#[test]
+#[ignore = "slow"]
+fn systems_in_different_regions_are_said_to_be_so() {
+    let scenario = include_str!("summaries/regions.toml");
+    let summary = summary_of(scenario, "--show read.p99", 0);
+    assert!(setup(&summary, "System").contains("replica locations differ"));
+    assert!(slowest_reads(&summary) > 100.0, "{summary:#?}");
+
+    let summary = summary_of(scenario, "--show read.p99 --regions IAD,FRA,NRT", 0);
+    assert!(slowest_reads(&summary) < 30.0, "{summary:#?}");
+}
+
+/// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
+#[test]
+#[ignore = "slow"]
+fn a_setting_that_the_system_forbids_meets_no_threshold() {
+    let summary = summary_of(include_str!("summaries/short-ttl.toml"), "", 1);
+    let lines = &summary.lines;
+
+    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
+    assert!(
+        lines[1].starts_with("TTL 30 s fails: max staleness "),
+        "{lines:#?}"
+    );
+
+    // Nothing but the limit of the system rules it out.
+    assert!(number_after(cell(&summary, "TTL 4 s", "Max staleness"), "") < 20.0);
+    assert_eq!(cell(&summary, "TTL 4 s", "Main cause"), "not allowed");
+}
+
+/// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
+/// London and Melbourne.
+#[test]
+fn the_closest_placement_is_checked_by_its_worst_city() {
+    let lines = summary_of(include_str!("summaries/worst-city.toml"), "", 1).lines;
+
+    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
+    assert!(
+        number_after(&lines[1], "Paris fails: read latency p99 (Sydney) ") > 170.0,
+        "{lines:#?}"
+    );
+}
+
+/// By hand: the standby misses the writes of 60 s in a run of 200 s, which are 30%. Three
+/// standard deviations of 6,000 writes are 1.8 points.
+#[test]
+fn lost_writes_come_first() {
+    let lines = summary_of(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
+    assert!(
+        (28.0..=32.0).contains(&number_after(&lines[0], "Lost writes over the whole run: ")),
+        "{lines:#?}"
+    );
+}
+
+/// Stale reads grow with the TTL. The search sees that in a few paired trials, and leaves the
+/// longer TTLs with wide intervals.
+#[test]
+#[ignore = "slow"]
+fn a_case_that_the_search_has_dropped_does_not_tie_with_the_winner() {
+    let options = "--vary ttl=5s,6s,7s --minimize stale_rate --trials 16";
+    let first = &summary_of(FEW_KEYS, options, 0).lines[0];
+    assert!(first.contains(": TTL 5 s ("), "{first}");
+}
+
+/// Two trials of a few seconds show the stale reads of neither TTL precisely.
+#[test]
+fn cases_that_the_trials_cannot_separate_are_both_the_best() {
+    let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
+    let summary = summary_of(FEW_KEYS, options, 0);
+
+    let first = &summary.lines[0];
+    assert!(first.contains(": TTL 1 s or TTL 2 s ("), "{first}");
+}
+
+/// Old values last for about the TTL. The order of the values on the command line does not matter.
+#[test]
+fn the_values_that_meet_a_threshold_are_named_even_if_they_are_many() {
+    let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
+    let lines = summary_of(FEW_KEYS, options, 0).lines;
+    assert_eq!(lines[0], "PASS: 6 of 7 cases pass: TTL 1 s to 6 s");
+}
+
+/// 200,000 reads a second of 1 ms keep 200 servers busy: 95% of 210, and 83% of 240.
+#[test]
+#[ignore = "slow"]
+fn the_numbers_of_servers_that_suffice_are_named() {
+    let scenario = indoc! {"
+        duration = '1min'
+        trials = 3
+        sample = 50_000
+        [namespace.kv]
+        keys.count = 1_000_000
+        replicas = ['IAD']
+        replication.single = {}
+        [site.store]
+        at = 'IAD'
+        servers = 1
+        service.read = '1ms'
+        [client.users]
+        namespace = 'kv'
+        at = 'ORD'
+        reads = '200000/s'
+        writes = '0/s'"};
+
+    let options = "--vary servers=210,240,300 --require utilization<90%";
+    assert_eq!(
+        summary_of(scenario, options, 0).lines[0],
+        "PASS: 2 of 3 cases pass: servers 240 and servers 300"
+    );
+}
+
+#[test]
+fn a_rate_that_follows_the_day_is_not_shown_as_constant() {
+    let users = |scenario: &str| setup(&summary_of(scenario, "", 0), "Traffic").to_owned();
+    let day = "day.sine = { peak = '20h', night = 0.2 }\narrivals.poisson";
+
+    let line = users(&SMALL.replace("arrivals.poisson", day));
+    assert!(line.contains("follows the time of day"), "{line}");
+    assert!(!users(SMALL).contains("day"));
+}
+
+/// Nothing limits how long a value stays in these caches.
+#[test]
+#[ignore = "slow"]
+fn an_objective_with_only_lower_bounds_is_said_to_be_unknown() {
+    let options = "--set ttl=never --vary keys=5,6 --minimize staleness.max";
+    let lines = summary_of(FEW_KEYS, options, 3).lines;
+    assert_eq!(
+        lines[0],
+        "INCONCLUSIVE: max staleness unknown in every case"
+    );
+}
+
+/// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
+#[test]
+#[ignore = "slow"]
+fn a_forbidden_case_is_not_said_to_equal_the_others() {
+    let scenario = indoc! {"
+        duration = '2min'
+        namespace.kv.keys = 50
+        client.users = { at = 'Europe', reads = '50/s', writes = '0.5/s' }
+        variant.workers-kv = { system = 'workers-kv', ttl = '15s' }
+        variant.etcd.system = 'etcd'
+    "};
+    let summary = summary_of(scenario, "--trials 3", 0);
+    let lines = &summary.lines;
+    assert!(
+        lines[0].starts_with("Workers KV: the system does not allow "),
+        "{lines:#?}"
+    );
+    assert!(
+        !lines.concat().contains("No clear difference"),
+        "{lines:#?}"
+    );
+}
+
+/// A user who waits for a timeout fails once, while an open loop would have asked many times.
+#[test]
+fn users_who_wait_show_a_fault_in_their_throughput() {
+    let closed = SMALL.replace(
+        r#"arrivals.poisson = "40/s""#,
+        r#"arrivals.closed = { clients = 4, think = "100ms" }"#,
+    );
+    let fault = indoc! {"
+        [fault.down]
+        what.site-down = { at = 'FRA' }
+        start = '5s'
+        for = '10s'"};
+    let summary = summary_of(&format!("{closed}{fault}"), "", 0);
+    let throughput = |phase| {
+        number_after(
+            cell(&summary, "Throughput", phase).trim_start_matches('~'),
+            "",
+        )
+    };
+    assert!(throughput("During") < 0.8 * throughput("Before"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_without_an_answer_warns_of_what_the_summary_would_say() {
+    let folder = Folder::with_small().file(
+        "s.toml",
+        formatdoc! {"
+            {SMALL}[site.slow]
+            at = 'IAD'
+            servers = 1
+            service.write = '1s'"},
+    );
+    let warnings = |command: &str| -> Vec<String> {
+        let messages = folder.edgelag(command).run().stderr();
+        let lines = messages.lines().filter(|line| line.starts_with("warning:"));
+        lines.map(str::to_owned).collect()
+    };
+
+    assert!(warnings("run s.toml").len() < warnings("check s.toml").len());
+    assert_eq!(warnings("why s.toml"), warnings("check s.toml"));
+}
+
+/// By hand: 50 processes fetch 50 / 110.5 times a second, and one cache behind them 1 / 62 times.
+#[test]
+fn a_shared_cache_is_said_to_relieve_the_origin() {
+    let lines = summary_of(
+        include_str!("summaries/examples/fifty-processes.toml"),
+        "",
+        0,
+    )
+    .lines;
+    let line = lines
+        .iter()
+        .find(|it| it.starts_with("Origin requests: 0.45/s → "));
+    let factor = number_after(line.expect("there is such a line"), " with shared (");
+    assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
+}
+
+/// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the
+/// time.
+#[test]
+fn reads_that_find_nothing_are_reported_without_being_asked_for() {
+    let scenario = include_str!("summaries/examples/periodic-job.toml");
+    let lines = summary_of(scenario, "--vary expires=1h,5min", 0).lines;
+    let share = number_after(&lines[0], "Not-found reads: none seen → ");
+    assert!((48.0..=52.0).contains(&share), "{lines:#?}");
+}
+
+/// By hand: the second of two replicas is 0.5 ms away, and 35 ms while the near one is down.
+#[test]
+fn latency_is_that_of_the_fault() {
+    let scenario = include_str!("summaries/examples/three-copies.toml");
+    let lines = summary_of(scenario, "", 0).lines;
+    assert!(
+        lines[0].ends_with(": 0.5 ms → 35 ms during the fault (70× higher)"),
+        "{lines:#?}"
+    );
+
+    let lines = summary_of(scenario, "--require read.p99<50ms", 0).lines;
+    assert_eq!(
+        lines[0],
+        "PASS: read latency p99 during the fault 35 ms (must be < 50 ms)"
+    );
+}
+
+/// By hand: the two of three replicas in Europe are a quorum, and the one in Tokyo is none.
+#[test]
+fn a_partition_is_split_by_side() {
+    let scenario = indoc! {"
+        trials = 3
+        namespace.kv = { keys = 100, replicas = ['FRA', 'AMS', 'NRT'], replication = 'quorum' }
+        client.users = { at = { FRA = 99.5, NRT = 0.5 }, reads = '200/s', writes = '1/s' }
+        fault.split = { what.partition.at = ['NRT'], for = '20s' }"};
+    let summary = summary_of(scenario, "", 0);
+
+    assert_eq!(cell(&summary, "Read errors (Tokyo side)", "During"), "100%");
+    assert_eq!(
+        cell(&summary, "Read errors (Frankfurt side)", "During"),
+        "none seen"
+    );
+    summary_of(scenario, "--require read.error_rate<2%", 0);
+    summary_of(scenario, "--require read.error_rate{location=NRT}<2%", 1);
+}
+
+/// By hand: a quorum takes no writes in Tokyo, and a primary in Tokyo takes none in Frankfurt.
+#[test]
+fn policies_are_compared_by_their_worse_side() {
+    let scenario = indoc! {"
+        trials = 3
+        show = ['write.error_rate']
+        namespace.kv = { keys = 100, replicas = ['NRT', 'FRA', 'AMS'], replication = 'quorum' }
+        client.users = { at = ['FRA', 'NRT'], writes = '10/s' }
+        fault.split = { what.partition.at = ['NRT'], for = '100s' }"};
+    let summary = summary_of(scenario, "--vary replication=quorum,primary-backup", 0);
+
+    let line = &summary.lines[0];
+    assert!(
+        number_after(line, "(worse side) during the fault: ") > 95.0,
+        "{line}"
+    );
+}
+
+/// The cache makes most reads of the run stale. While it is down, only the lagging backup can.
+#[test]
+fn the_cause_of_stale_reads_is_that_of_their_phase() {
+    let scenario = indoc! {"
+        trials = 3
+        duration = '10min'
+        [namespace.kv]
+        keys = 10
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { read_from = 'nearest', lag = '100ms' }
+        cache.edge.ttl = '2s'
+        [client.users]
+        at = 'FRA'
+        reads = '100/s'
+        writes = '2/s'
+        [fault.slow]
+        what.partition.at = ['IAD']
+        start = '5min'
+        for = '20s'
+        [client.writers]
+        at = 'IAD'
+        reads = '0/s'
+        writes = '2/s'"};
+    let cause = |label: &str| {
+        let options = format!("--require stale_rate{{during={label}}}<1%");
+        let first = summary_of(scenario, &options, 1).lines.remove(0);
+        first.split_once("cause: ").expect(&first).1.to_owned()
+    };
+
+    assert_eq!(cause("*"), "edge cache");
+    assert_eq!(cause("slow"), "replication lag");
+}
+
+/// By hand: after the restart, each of 1,000 keys is fetched once, at 0.1 reads/s of each. So the
+/// extra requests fall below the usual 1.7/s only after 10 s × ln(100 / 1.7) = 41 s.
+#[test]
+fn recovery_includes_the_refill_of_a_cache() {
+    let scenario = indoc! {"
+        trials = 3
+        duration = '20min'
+        namespace.kv = { keys = 1000, replicas = ['IAD'], cache.edge.ttl = '10min' }
+        client.users = { at = 'FRA', reads = '100/s', writes = '0/s' }
+        fault.restart = { what.site-down = { at = 'FRA', caches_only = true }, start = '5min', for = '10s' }"};
+    let summary = summary_of(scenario, "", 0);
+
+    let seconds = number_after(cell(&summary, "Recovery time", "During"), "");
+    assert!((20.0..=60.0).contains(&seconds), "{seconds}");
+}
+
+#[test]
+fn assumptions_are_listed_unless_the_user_replaces_them() {
+    let on_preset = "namespace.kv = { keys = 10, system = 'workers-kv' }\n\
+                     client.users = { at = 'FRA', reads = '5/s', writes = '1/min' }";
+    let summary = summary_of(on_preset, "--trials 2", 0);
+    assert!(setup(&summary, "System").starts_with("Workers KV · "));
+    assert!(setup(&summary, "Assumed").contains("write-through"));
+
+    let summary = summary_of(on_preset, "--trials 2 --set edge.write_through=1", 0);
+    assert!(!setup(&summary, "Assumed").contains("write-through"));
+}
+
+/// Each metric that `show` names has a row and a label, whatever else is declared about it.
+#[test]
+fn any_metric_can_be_shown() {
+    let summary = summary_of(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
+    assert!(
+        summary.lines[0].starts_with("Versions behind: "),
+        "{summary:#?}"
+    );
+    assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
+}
+
+/// By hand: 8,680 requests a second of 0.4 ms keep four servers 87% busy, however they are bunched.
+#[test]
+#[ignore = "slow"]
+fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
+    let scenario = indoc! {"
+        show = ['utilization']
+        client.app = { at = 'AMS', reads = '5780/s', writes = '2900/s' }
+        [namespace.kv]
+        keys = 100_000
+        replicas = ['FRA', 'AMS']
+        replication.primary-backup = { fan_out = 'log', lag.uniform = { min = '10ms', max = '100ms' } }
+        servers = 4
+        service = '0.4ms'"};
+
+    for (options, has_bursts) in [
+        ("", true),
+        ("--set lag=50ms", false),
+        ("--set fan_out=per-key", false),
+    ] {
+        let summary = summary_of(scenario, options, 0);
+        assert_eq!(setup(&summary, "Assumed").contains("bursts"), has_bursts);
+
+        let utilization = number_after(&summary.lines[0], ": ");
+        assert!((85.0..=89.0).contains(&utilization), "{utilization}");
+    }
+}
+
+/// By hand: jobs miss their row at the lagging backup, except while it is down.
+#[test]
+fn a_harm_that_a_fault_interrupts_is_reported() {
+    let scenario = indoc! {"
+        trials = 3
+        namespace.db = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '2s' }
+        client.jobs = { at = 'FRA', arrivals.poisson = '5/s', steps = [{ write = 'db' }, { read = 'db' }] }
+        fault.backup = { what.replica-down.at = 'FRA', for = '300s' }"};
+
+    for options in [
+        "--require write.p50<1s",
+        "--vary lag=1s,2s",
+        "--minimize read.p50",
+    ] {
+        let text = summary_of(scenario, options, 0).lines.join("\n");
+        assert!(
+            number_after(&text, "Failed flows after the fault: ") > 99.0,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_single_case_states_its_objective() {
+    let summary = summary_of(SMALL, "--minimize read.p99", 0);
+    assert!(
+        summary.lines[0].starts_with("Read latency p99: "),
+        "{summary:#?}"
+    );
+}
+
+#[test]
+fn junit_has_an_error_if_the_objective_is_unknown() {
+    let scenario = indoc! {"
+        trials = 2
+        namespace.kv = { keys = 1, replicas = ['IAD'] }
+        client.users = { at = 'SIN', reads = '1/s', timeout = '1ms' }"};
+    let folder = Folder::empty().file("s.toml", scenario);
+    let command = "run s.toml --vary reads=1/s,2/s --minimize read.p99 --format junit";
+    let text = folder.edgelag(command).run().exits(3).stdout();
+    assert!(text.contains(r#"errors="1""#), "{text}");
+}
+
+/// Nobody uses the replica that is down. The slowest of a few reads is no p99.
+#[test]
+fn a_percentile_of_a_few_operations_is_no_difference() {
+    let scenario = indoc! {"
+        trials = 2
+        show = ['read.p99']
+        namespace.kv = { keys = 1, replicas = ['IAD', 'SYD'], replication = 'multi-primary' }
+        client.users = { at = 'IAD', reads = '1/s', access.exponential.mean = '50ms' }
+        fault.far = { what.replica-down.at = 'SYD', for = '5s' }"};
+
+    for seed in 1..=5 {
+        let line = &summary_of(scenario, &format!("--seed {seed}"), 0).lines[0];
+        assert!(line.ends_with("(no clear difference)"), "{line}");
+    }
+}
+
+/// By hand: 24 writes a day are each hidden for half a TTL, so 0.03% of reads are stale. Purges
+/// that take no time leave none.
+#[test]
+#[ignore = "slow"]
+fn a_cure_beats_a_rare_share_that_every_trial_shows() {
+    let scenario = indoc! {"
+        trials = 20
+        minimize = 'stale_rate'
+        network.rtt.constant = '0s'
+        namespace.kv = { keys = 1, replicas = ['IAD'], cache.edge.ttl = '2s' }
+        client.users = { at = 'FRA', reads = '10/s', writes = '24/day' }
+        variant = { plain = {}, purged = { 'cache.edge.purge.by' = 'key' } }"};
+
+    let line = &summary_of(scenario, "", 0).lines[0];
+    assert_eq!(line, "Lowest stale reads: purged (none seen)");
+}
