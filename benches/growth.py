@@ -132,7 +132,7 @@ def measure(scenario):
     return Usage(min(run.seconds for run in runs), min(run.megabytes for run in runs))
 
 
-def judged(value, limit):
+def with_verdict(value, limit):
     return f"{value:.2f} EXCEEDS {limit}" if value > limit else f"{value:.2f}"
 
 
@@ -149,9 +149,9 @@ def print_axis(name):
         name,
         f"{axis.smallest:,} to {largest:,}",
         f"{small.seconds:.1f} to {large.seconds:.1f}",
-        judged(time_exponent, LINEAR),
+        with_verdict(time_exponent, LINEAR),
         f"{small.megabytes:.0f} to {large.megabytes:.0f}",
-        judged(memory_exponent, axis.memory_limit),
+        with_verdict(memory_exponent, axis.memory_limit),
     )
     return time_exponent <= LINEAR and memory_exponent <= axis.memory_limit
 
@@ -166,8 +166,8 @@ def print_planet():
     rate_ratio = faster.seconds / usual.seconds
     keys_ratio = usual.seconds / fewer_keys.seconds
     print(f"\nplanet, sampled: {usual.seconds:.1f} CPU s, {usual.megabytes:.0f} MB")
-    print(f"with ten times the rate: {judged(rate_ratio, SAMPLED_RATIO)} times as long")
-    print(f"beside a tenth of the keys: {judged(keys_ratio, SAMPLED_RATIO)} times as long")
+    print(f"with ten times the rate: {with_verdict(rate_ratio, SAMPLED_RATIO)} times as long")
+    print(f"beside a tenth of the keys: {with_verdict(keys_ratio, SAMPLED_RATIO)} times as long")
     return max(rate_ratio, keys_ratio) <= SAMPLED_RATIO
 
 

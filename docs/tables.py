@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parent.parent
-ARRANGEMENTS = ROOT / "tools/validation/arrangements"
+SETUPS = ROOT / "tools/validation/setups"
 
 
 class PbsFigure(NamedTuple):
@@ -64,7 +64,7 @@ class Validation:
     """The results of `tools/validation/validate.py` for one arrangement."""
 
     def __init__(self, comparison):
-        self.scenario = (ARRANGEMENTS / f"{comparison.parent.name}.toml").read_text()
+        self.scenario = (SETUPS / f"{comparison.parent.name}.toml").read_text()
         self.title = tomllib.loads(self.scenario)["title"]
         self.metrics = {row["metric"]: row for row in read_csv(comparison)}
 
@@ -115,7 +115,7 @@ def real_systems():
         "measured",
         "read p99: predicted",
         "measured",
-        "t-visibility: RMS difference (of random errors alone)",
+        "t-visibility: RMS difference (sampling noise alone)",
         "metrics that agree",
         "differences",
     ]
@@ -138,7 +138,7 @@ def flows():
 
 
 def chosen_metrics(*beginnings):
-    """The metrics of all arrangements whose names have one of these beginnings."""
+    """The metrics of all setups whose names have one of these beginnings."""
     rows = []
     for validation in validations():
         for name, row in validation.metrics.items():

@@ -1,4 +1,4 @@
-//! Compares two caching strategies, and writes a report in Markdown and the program's own page.
+//! Compares two caching strategies, and writes a Markdown report and the built-in HTML report.
 //!
 //! cargo run --example custom_report
 

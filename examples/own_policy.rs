@@ -1,11 +1,11 @@
-//! Chain replication (van Renesse and Schneider, OSDI 2004) as a policy of one's own, beside a
+//! Chain replication (van Renesse and Schneider, OSDI 2004) as a custom policy, compared with a
 //! majority quorum.
 //!
 //! cargo run --example own_policy
 
 use edgelag::{Error, Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy, Stat};
 
-/// A write passes through all replicas, in the order of the scenario. The last one, the tail,
+/// A write passes through all replicas, in scenario order. The last one, the tail,
 /// answers all reads.
 #[derive(Debug)]
 pub struct Chain;

@@ -7,7 +7,7 @@ use edgelag::{Error, Metric, Op, Options};
 
 const SCENARIO: &str = include_str!("../scenarios/quickstart.toml");
 
-/// The upper end of the confidence interval of the stale rate with this TTL.
+/// The stale rate's upper confidence bound with this TTL.
 fn stale_rate(ttl_seconds: u32) -> Result<f64, Error> {
     let ttl = format!("namespace.preferences.cache.edge.ttl={ttl_seconds}s");
     let results = edgelag::run(SCENARIO, &Options::new().set(ttl))?;

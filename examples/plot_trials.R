@@ -1,4 +1,4 @@
-# Draws stale reads and read p99 by case: a gray dot for each trial, and their mean with its 95 % interval.
+# Draws stale reads and read p99 by case: a gray dot for each trial, and their mean with its 95% CI.
 #
 #     Rscript examples/plot_trials.R results/NAME/trials.csv cases.svg
 

@@ -1,4 +1,4 @@
-"""Draws stale reads and read p99 by case: each trial, and the mean with its 95% interval.
+"""Draws stale reads and read p99 by case: each trial, and the mean with its 95% CI.
 
     python examples/plot_trials.py results/NAME/trials.csv cases.svg
 
@@ -17,7 +17,7 @@ reads = trials.query("location == '*' and phase == '*' and op == 'read'")
 
 
 def draw(axes, metric, stat, scale, label):
-    """Draws one figure of all cases. `scale` converts it to the unit of the label."""
+    """Draws one metric for all cases. `scale` converts it to the unit of the label."""
     rows = reads[(reads.metric == metric) & (reads.stat == stat)]
     values = rows.value * scale
     axes.plot(values, rows.case, ".", color="0.7")

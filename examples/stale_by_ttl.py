@@ -1,4 +1,4 @@
-"""Plots the share of stale reads by the TTL of the edge caches.
+"""Plots the stale read rate by edge cache TTL.
 
 Needs `pip install . pandas matplotlib`.
 """
@@ -25,4 +25,4 @@ axes = stale.plot(
 axes.fill_between(stale[ttl], stale.ci_lo, stale.ci_hi, alpha=0.2)
 axes.figure.savefig("stale_by_ttl.png")
 
-print(results.answer, "Chart: stale_by_ttl.png", sep="\n")
+print(results.headline, "Chart: stale_by_ttl.png", sep="\n")

@@ -1,15 +1,15 @@
 //! edgelag simulates edge key-value stores: caches at edge locations, and replicas behind them. It
-//! estimates how stale and how slow reads are, with confidence intervals.
+//! estimates latency and stale reads, with confidence intervals.
 //!
-//! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or take the
-//! tables and the page that the command `edgelag` writes. In all examples below, `scenario` is this
+//! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or get the
+//! tables and HTML report that the `edgelag` CLI writes. In all examples below, `scenario` is this
 //! text:
 //!
 //! ```toml
 #![doc = include_str!("../examples/settings.toml")]
 //! ```
 //!
-//! # Run a scenario, and read a figure
+//! # Run a scenario and read a metric
 //!
 //! Each [`Estimate`] has a value and its 95% confidence interval. More trials narrow it.
 //!
@@ -28,7 +28,7 @@
 //!
 //! # Change a setting, or try several values
 //!
-//! [`Options::set`] changes a key. [`Options::vary`] makes a *case* of each value.
+//! [`Options::set`] changes a key. [`Options::vary`] creates a *case* for each value.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -48,7 +48,7 @@
 //!
 //! # Compare systems
 //!
-//! [`Options::on`] runs the clients of the scenario on other stores. `edgelag list presets` shows
+//! [`Options::on`] runs the scenario's workload on other stores. `edgelag list presets` shows
 //! their names.
 //!
 //! ```
@@ -71,7 +71,7 @@
 //! # Check a threshold
 //!
 //! [`Results::thresholds`] has a check for each threshold and case. [`Results::status`] says
-//! whether any case meets all thresholds.
+//! whether any case passes all thresholds.
 //!
 //! ```
 //! use edgelag::{Options, Status};
@@ -88,7 +88,7 @@
 //!
 //! # Explain a stale read
 //!
-//! [`why()`] follows a stale read to its cause, and tests fixes.
+//! [`why()`] traces a stale read to its cause and tests fixes.
 //!
 //! ```
 //! use edgelag::{Options, WhyQuery};
@@ -108,7 +108,7 @@
 //!
 //! # Write the report
 //!
-//! [`Results::files`] has all that the command writes: the page, its charts, and the tables.
+//! [`Results::files`] returns every file the CLI writes: the report, its charts, and the tables.
 //!
 //! ```
 //! use edgelag::Options;
@@ -124,9 +124,9 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # Add a policy of your own
+//! # Add a custom replication policy
 //!
-//! A [`ReplicationPolicy`] says which replicas a read asks, and when a write commits. This one
+//! A [`ReplicationPolicy`] decides which replicas a read queries and when a write commits. This one
 //! writes to all replicas and reads the nearest, so without caches no read is stale.
 //!
 //! ```
@@ -159,25 +159,25 @@
 //!
 //! # Files and reproducibility
 //!
-//! The library reads no file, clock or environment variable. Scenarios that name files get them
-//! from [`Options`]. The same scenario, edits and seed give the same bytes on one platform, on any
-//! number of threads.
+//! The library never reads files, the clock, or environment variables. Scenarios that reference
+//! files get them from [`Options`]. The same scenario, edits and seed produce byte-identical
+//! results on a given platform, regardless of thread count.
 //!
 //! # Features
 //!
 //! | Feature | Adds |
 //! |---|---|
-//! | `cli` | the program `edgelag` |
+//! | `cli` | the `edgelag` binary |
 //! | `measure` | its commands `probe`, `calibrate` and `validate` |
 //! | `serve` | its command `serve` |
 //! | `teach` | its command `play` |
-//! | `png` | PNG charts among the files of the results; part of `cli` |
+//! | `png` | PNG charts in the result files; part of `cli` |
 //!
 //! All are on by default.
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Diagnosis, Error, Estimate, Metric, Mistake, NameKind, Op, Operation, Options, Query,
-    ReadQuorum, ReplicationPolicy, Results, ScenarioError, SolvedValue, Stage, Stat, Status, Story,
-    TestedFix, ThresholdCheck, WhyError, WhyQuery, run, why,
+    CostPart, Diagnosis, Error, Estimate, Metric, NameKind, Op, Operation, Options, Query,
+    ReadQuorum, ReplicationPolicy, Results, ScenarioDiagnostic, ScenarioError, SolvedValue, Stage,
+    Stat, Status, Story, TestedFix, ThresholdCheck, WhyError, WhyQuery, run, why,
 };

@@ -19,9 +19,9 @@ const VERSION: u32 = 3;
 
 /// Results of `edgelag run` or `edgelag report`.
 ///
-/// Times are in seconds, shares from 0 to 1, amounts of data in bytes, and money in US dollars.
-/// Ends of intervals are null if the trials do not allow an interval, and values are null if they
-/// are beyond the end of the trial.
+/// Times are in seconds, ratios from 0 to 1, sizes in bytes, and costs in US dollars. Confidence
+/// bounds are null if they cannot be computed, and values are null if they extend past the end of
+/// the trial.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
     /// Version of this format: 3. New fields may appear in the same version.
@@ -32,13 +32,13 @@ pub struct ResultsDocument<'a> {
     title: &'a str,
     /// The lines of the summary, as in the terminal and on the report page.
     summary: Vec<String>,
-    /// Whether some case meets the thresholds (exit code 0), none does (1), or the trials cannot
-    /// decide (3); null without thresholds.
+    /// Whether any case passes the thresholds (exit code 0), all fail (1), or the result is
+    /// inconclusive (3); null without thresholds.
     outcome: Option<Status>,
-    /// Labels of the cases that pass and are the best in the objective: none, one, or several that
+    /// Labels of the best passing cases by the objective: none, one, or several that
     /// tie.
     chosen: Vec<String>,
-    /// The value that a search has found for each system, variant or point of a sweep; only if the
+    /// The value found by the search for each system, variant or sweep point; only if the
     /// objective is a setting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     solved: Vec<SolvedValue>,
@@ -51,7 +51,7 @@ pub struct ResultsDocument<'a> {
     /// Whether trials are missing: the run was interrupted, or `report` did not get all shards.
     partial: bool,
     /// What each trial has simulated, in words; only if that is a weighted sample of the traffic.
-    /// All estimates are those of the whole traffic.
+    /// All estimates apply to the full traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     sample: Option<String>,
     /// Random seed; only in comparisons.
@@ -126,7 +126,7 @@ struct MetricEntry {
     case: String,
     /// Its name, as in thresholds.
     metric: String,
-    /// The namespace that has this value, which is the worst one, or `client.NAME` for flows; null
+    /// The namespace with the worst value, or `client.NAME` for flows; null
     /// for servers and for sums.
     namespace: Option<String>,
     /// The location that has this value; null for all together.
@@ -137,9 +137,9 @@ struct MetricEntry {
     unit: &'static str,
     /// The value; null if it is missing.
     value: Option<f64>,
-    /// Lower end of its confidence interval.
+    /// Lower bound of its confidence interval.
     ci_lo: Option<f64>,
-    /// Upper end of its confidence interval.
+    /// Upper bound of its confidence interval.
     ci_hi: Option<f64>,
     /// Whether the run ended before the measured time did.
     at_least: bool,
@@ -196,7 +196,7 @@ struct DifferenceEntry<'a> {
     namespace: &'a str,
     /// Location; `*` for all locations together.
     location: &'a str,
-    /// Operation or, of a cost, its part; `*` for all.
+    /// Operation, or cost item for costs; `*` for all.
     op: &'a str,
     /// Name of the metric.
     metric: &'a str,
@@ -217,9 +217,9 @@ struct DifferenceEntry<'a> {
     /// The second value minus the first.
     #[schemars(with = "Option<f64>")]
     difference: f64,
-    /// Lower end of the 95% confidence interval of the difference.
+    /// Lower bound of the 95% confidence interval of the difference.
     ci_lo: Option<f64>,
-    /// Upper end of the 95% confidence interval of the difference.
+    /// Upper bound of the 95% confidence interval of the difference.
     ci_hi: Option<f64>,
     /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
     /// `identical`.

@@ -13,7 +13,7 @@ use edgelag_scenario::{Scenario, SearchValue, Setting, Shortlist};
 pub struct Edits {
     /// The presets or scenario files on which the workload runs.
     pub on: Vec<String>,
-    /// The places of the replicas.
+    /// The replica locations.
     pub regions: Vec<String>,
     /// Assignments `key=value`.
     pub set: Vec<String>,
@@ -25,7 +25,7 @@ pub struct Edits {
     pub minimize: Option<String>,
     /// The metric or setting whose highest value is sought.
     pub maximize: Option<String>,
-    /// The metrics that the summary leads with.
+    /// The metrics to the top of the summary.
     pub show: Vec<String>,
     /// The simulated time of a trial, with its unit.
     pub duration: Option<String>,

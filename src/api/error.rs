@@ -6,7 +6,7 @@ use edgelag_experiment::RunError;
 use edgelag_explain::WhyError;
 use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
-/// The reason why there are no results. Messages are plain text; those that quote the scenario have
+/// An error from a run or query. Messages are plain text; those that quote the scenario have
 /// several lines.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
@@ -14,7 +14,7 @@ pub enum Error {
     /// The scenario, an option that changes it, or a file that it names is invalid.
     #[error(transparent)]
     Scenario(ScenarioError),
-    /// A file that the scenario names cannot be stored with the results.
+    /// A file that the scenario references cannot be stored with the results.
     #[error("cannot read {name}: {reason}")]
     File {
         /// The name that the scenario gives the file.
@@ -22,8 +22,8 @@ pub enum Error {
         /// Why it cannot be read.
         reason: String,
     },
-    /// No case has the figure that is to be minimized or maximized.
-    #[error("no case has a value of the objective `{objective}`: {reason}")]
+    /// No case has a value for the metric to minimize or maximize.
+    #[error("no case has a value for the objective `{objective}`: {reason}")]
     Objective {
         /// The objective as it is written.
         objective: String,
@@ -33,21 +33,21 @@ pub enum Error {
     /// A trial has exceeded a limit, such as `waiting` or `timers` of `[limits]`.
     #[error("{message}")]
     Overrun {
-        /// The number of the trial, from 0.
+        /// The zero-based trial index.
         trial: u32,
-        /// The whole message, with the case, the time, the cause and what helps.
+        /// The whole message, with the case, the time, the cause and a suggested fix.
         message: String,
     },
-    /// The progress function stopped a run before its first trial ended, or
+    /// The progress callback stopped a run before its first trial ended, or
     /// [`why`](crate::why()) before the fixes were tested.
-    #[error("the work was stopped before it had any result")]
+    #[error("stopped before any results were available")]
     Stopped,
     /// No estimate matches a query.
     #[error("the results have no estimate of `{metric}`{}", no_estimate_reason(.unmet))]
     NoEstimate {
         /// The name of the metric.
         metric: &'static str,
-        /// What no estimate of the metric has, such as "the location `SIN`"; `None` if the results
+        /// The filter that matched nothing, such as "the location `SIN`"; `None` if the results
         /// lack the metric altogether.
         unmet: Option<String>,
     },
@@ -64,13 +64,13 @@ pub enum Error {
         /// The methods of [`Query`](crate::Query) that select one of them.
         methods: Vec<&'static str>,
     },
-    /// The query of [`why`](crate::why()) has no answer.
+    /// The [`why`](crate::why()) query failed.
     #[error(transparent)]
     Why(#[from] WhyError),
-    /// The operating system refuses to start threads.
-    #[error("threads cannot be started: {reason}")]
+    /// The operating system failed to start threads.
+    #[error("cannot start threads: {reason}")]
     Threads {
-        /// The message of the operating system.
+        /// The OS error message.
         reason: String,
     },
 }
@@ -83,33 +83,33 @@ fn no_estimate_reason(unmet: &Option<String>) -> String {
     }
 }
 
-/// All mistakes that were found in a scenario. It prints them with the lines that they refer to.
+/// All errors found in a scenario. Displays each with its source lines.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{rendered}")]
 pub struct ScenarioError {
-    /// The mistakes; at least one.
-    pub mistakes: Vec<Mistake>,
+    /// The errors; at least one.
+    pub diagnostics: Vec<ScenarioDiagnostic>,
     rendered: String,
 }
 
-/// One mistake in a scenario.
+/// One error in a scenario.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
-pub struct Mistake {
+pub struct ScenarioDiagnostic {
     /// What is wrong, in one line.
     pub message: String,
     /// How to fix it; may be empty.
     pub help: Vec<String>,
-    /// The text in which it is: a file name, `preset:NAME`, or an option such as `--set`.
+    /// The source of the error: a file name, `preset:NAME`, or an option such as `--set`.
     pub source: String,
-    /// The line in that text, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The character in that line, from 1.
+    /// The column in characters, starting at 1.
     pub column: usize,
 }
 
-impl Mistake {
-    fn new(diagnostic: &Diagnostic, sources: &SourceMap) -> Mistake {
+impl ScenarioDiagnostic {
+    fn new(diagnostic: &Diagnostic, sources: &SourceMap) -> ScenarioDiagnostic {
         let located = sources.locate(&diagnostic.primary.span);
         let source = located.as_ref().map_or("", |located| located.name);
         let before = located
@@ -117,7 +117,7 @@ impl Mistake {
             .map_or("", |located| &located.text[..located.range.start]);
         let line_before = before.rsplit('\n').next().unwrap_or_default();
 
-        Mistake {
+        ScenarioDiagnostic {
             message: diagnostic.message.clone(),
             help: diagnostic.help.clone(),
             source: source.to_owned(),
@@ -129,12 +129,12 @@ impl Mistake {
 
 impl From<LoadError> for Error {
     fn from(error: LoadError) -> Error {
-        let mistakes = error
+        let diagnostics = error
             .diagnostics
             .iter()
-            .map(|diagnostic| Mistake::new(diagnostic, &error.sources));
+            .map(|diagnostic| ScenarioDiagnostic::new(diagnostic, &error.sources));
         Error::Scenario(ScenarioError {
-            mistakes: mistakes.collect(),
+            diagnostics: diagnostics.collect(),
             rendered: error.to_string(),
         })
     }

@@ -16,13 +16,13 @@ use edgelag_stats as stats;
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Estimate {
-    /// Case of a sweep or variant; empty if there is only one.
+    /// Sweep point or variant; empty if there is only one.
     pub case: String,
     /// Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client.
     pub namespace: String,
     /// Location; `*` for all locations together.
     pub location: String,
-    /// Operation or, of a cost, its part; `*` for all.
+    /// Operation, or cost item for costs; `*` for all.
     pub op: &'static str,
     /// Name of the metric.
     pub metric: &'static str,
@@ -33,9 +33,9 @@ pub struct Estimate {
     /// Value.
     #[schemars(with = "Option<f64>")]
     pub value: f64,
-    /// Lower end of the 95% confidence interval.
+    /// Lower bound of the 95% confidence interval.
     pub ci_lo: Option<f64>,
-    /// Upper end of the 95% confidence interval.
+    /// Upper bound of the 95% confidence interval.
     pub ci_hi: Option<f64>,
     /// Number of trials behind it.
     pub trials: u32,
@@ -51,7 +51,7 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// The 95% confidence interval; `None` if the trials do not allow one.
+    /// The 95% confidence interval; `None` if it cannot be computed.
     pub fn interval(&self) -> Option<(f64, f64)> {
         self.ci_lo.zip(self.ci_hi)
     }

@@ -34,7 +34,7 @@ const SEARCH_STEPS: usize = 10;
 pub enum Depth {
     /// As a run would: times are solved for. A number replaces the trials of the scenario.
     Run(Option<u32>),
-    /// For a page or a test that waits for the answer: times are guessed, and trials are few.
+    /// For a page or a test that waits for the result: times are guessed, and trials are few.
     Glance,
 }
 

@@ -33,7 +33,7 @@ pub use edgelag_model::workload::OpKind as Op;
 pub use edgelag_scenario::SCHEMA as SCENARIO_SCHEMA;
 #[doc(hidden)]
 pub use edits::{Edits, quote};
-pub use error::{Error, Mistake, ScenarioError};
+pub use error::{Error, ScenarioDiagnostic, ScenarioError};
 pub use estimate::Estimate;
 pub use options::Options;
 pub use query::Query;

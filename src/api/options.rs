@@ -14,8 +14,8 @@ use crate::edits::Edits;
 type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a;
 type OnProgress<'a> = dyn Fn(f64) -> bool + Send + Sync + 'a;
 
-/// How a scenario is run. The default runs the scenario as it is written, on all cores. Most
-/// methods are the options of `edgelag run` with the same name, and messages call them so.
+/// Options for a run. By default, the scenario runs as written, on all cores. Most methods match
+/// the `edgelag run` flag of the same name, and error messages use the flag names.
 ///
 /// ```
 /// # use edgelag_api::Options;
@@ -54,7 +54,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Puts the replicas of every system in these places, the leader in the first one. The
+    /// Puts every system's replicas in these locations, with the leader in the first. The
     /// [warnings](crate::Results::warnings) name the systems that do not fit there.
     #[must_use]
     pub fn regions(mut self, regions: impl IntoIterator<Item = impl Into<String>>) -> Self {
@@ -71,8 +71,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Sets a threshold, such as `staleness.max < 5s`. Can be called several times; together, these
-    /// thresholds replace those of the scenario.
+    /// Adds a threshold, such as `staleness.max < 5s`. Can be called several times. The scenario's
+    /// own thresholds still apply.
     #[must_use]
     pub fn require(mut self, threshold: impl Into<String>) -> Self {
         self.edits.require.push(threshold.into());
@@ -89,7 +89,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// As [`Options::minimize`], for the highest value of a metric or a setting, such as
+    /// Like [`Options::minimize`], but for the highest value of a metric or a setting, such as
     /// `hit_ratio`, `ttl` or `traffic`.
     #[must_use]
     pub fn maximize(mut self, metric: impl Into<String>) -> Self {
@@ -98,7 +98,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Adds a metric that the summary leads with, such as `staleness.p99`.
+    /// Adds a metric to the top of the summary, such as `staleness.p99`.
     #[must_use]
     pub fn show(mut self, metric: impl Into<String>) -> Self {
         self.edits.show.push(metric.into());
@@ -134,7 +134,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Sets the seed of all random draws.
+    /// Sets the random seed.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.edits.seed = Some(seed);
@@ -148,14 +148,14 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Provides a file that the scenario names, such as a trace. Can be called several times.
+    /// Provides a file that the scenario references, such as a trace. Can be called several times.
     #[must_use]
     pub fn file(mut self, name: impl Into<String>, content: impl Into<Vec<u8>>) -> Self {
         self.contents.insert(name.into(), content.into());
         self
     }
 
-    /// Reads all other files that the scenario names. Without this, no file is read.
+    /// Reads all other files that the scenario references. Without this, no file is read.
     ///
     /// ```
     /// # use edgelag_api::Options;
@@ -170,7 +170,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Adds a replication policy of your own. A namespace uses it with
+    /// Adds a custom replication policy. A namespace uses it with
     /// `replication.custom = "NAME"`.
     #[must_use]
     pub fn policy(
@@ -182,17 +182,16 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Calls a function with the finished share of the run, 0 to 1, from several threads. The run
-    /// stops when the function returns `false`; its results are then
-    /// [partial](crate::Results::is_partial). A search, or a run with a precision, may end before
-    /// the share is 1.
+    /// Sets a progress callback, called from multiple threads with the fraction completed (0 to 1).
+    /// Return `false` to stop the run with [partial](crate::Results::is_partial) results. A search
+    /// or a run with a target precision may finish before progress reaches 1.
     #[must_use]
     pub fn on_progress(mut self, progress: impl Fn(f64) -> bool + Send + Sync + 'a) -> Self {
         self.progress = Some(Arc::new(progress));
         self
     }
 
-    /// Adds a PNG of each chart to the files of the results. Needs the feature `png`.
+    /// Adds a PNG of each chart to the result files. Requires the `png` feature.
     #[must_use]
     pub fn png(mut self, png: bool) -> Self {
         self.png = png;

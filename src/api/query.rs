@@ -77,7 +77,7 @@ impl<'r> Query<'r> {
     }
 
     /// Selects the flows of a client by its name in the scenario: `visitors` for
-    /// `[client.visitors]`. Metrics of flows, such as [`Metric::FlowFailures`], have no namespace.
+    /// `[client.visitors]`. Flow metrics, such as [`Metric::FlowFailures`], have no namespace.
     pub fn of_client(self, client: &str) -> Self {
         self.in_namespace(Scope::for_flow(client).namespace_or_star())
     }

@@ -17,8 +17,7 @@ use crate::query::Query;
 use crate::threshold_check::ThresholdCheck;
 use crate::{Metric, Status};
 
-/// Results of a run: estimates with intervals, checks of thresholds, and the files that the command
-/// writes.
+/// Results of a run: estimates with confidence intervals, threshold checks, and output files.
 ///
 /// They serialize to what `edgelag run --format json` prints.
 pub struct Results {
@@ -27,7 +26,7 @@ pub struct Results {
     png: bool,
     scenario: Scenario,
     findings: Findings,
-    /// The files that the scenario names.
+    /// The files that the scenario references.
     inputs: Vec<ScenarioInput>,
     /// Created on first use.
     files: OnceLock<Vec<ResultFile>>,
@@ -81,7 +80,7 @@ impl Results {
         self.summary().rows_with_phases().map(Estimate::from)
     }
 
-    /// The names of the cases: points of a sweep or variants. A single case has an empty name.
+    /// The case names: sweep points or variants. A single case has an empty name.
     pub fn cases(&self) -> impl Iterator<Item = &str> {
         self.scenario.cases.iter().map(|case| case.label.as_str())
     }
@@ -91,8 +90,8 @@ impl Results {
         ThresholdCheck::all(&self.findings.results)
     }
 
-    /// Whether some case meets the thresholds, may meet them, or none does, as the exit code of
-    /// `edgelag run` says; `None` without thresholds.
+    /// The overall threshold status, matching the exit code of `edgelag run`; `None` without
+    /// thresholds.
     pub fn status(&self) -> Option<Status> {
         self.findings.results.decide(&self.scenario).outcome
     }
@@ -145,7 +144,7 @@ impl Results {
         &self.findings.results.summary
     }
 
-    /// Applies a function to the data behind the answer, the charts and the files.
+    /// Applies a function to the data behind the summary, the charts and the files.
     #[doc(hidden)]
     pub fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {

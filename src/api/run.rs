@@ -22,7 +22,8 @@ use crate::results::Results;
 /// the options and the seed only, not on the number of threads.
 ///
 /// # Errors
-/// The scenario is wrong, a trial exceeds its limits, or the run stops before its first trial ends.
+/// The scenario is invalid, a trial exceeds its limits, or the run stops before its first trial
+/// ends.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let Loaded {
         mut scenario,

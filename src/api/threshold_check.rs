@@ -6,18 +6,18 @@ use serde::Serialize;
 use edgelag_experiment::{Assessment, Check, MetricValue, Status};
 use edgelag_model::case::Unit;
 
-/// How one case does against one threshold, as in `thresholds.csv`. Of several namespaces or
-/// locations, it has the worst.
+/// The result of one threshold for one case, as in `thresholds.csv`. Reports the worst namespace or
+/// location.
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ThresholdCheck {
-    /// Case of a sweep or variant; empty if there is only one.
+    /// Sweep point or variant; empty if there is only one.
     pub case: String,
     /// The threshold as written. `error_rate < 1%` has two checks: for reads and for writes.
     pub threshold: String,
     /// Name of the metric in thresholds, such as `read.p99`.
     pub metric: String,
-    /// Name of the metric for people, such as `read p99`.
+    /// Human-readable metric name, such as `read p99`.
     pub label: String,
     /// Namespace of the value, or `client.NAME` for flows; `None` for all together, or without a
     /// value.
@@ -32,21 +32,21 @@ pub struct ThresholdCheck {
     pub is_at_least: bool,
     /// Unit of the value and the limit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
     pub unit: &'static str,
-    /// Whether the value is a share, from 0 to 1.
+    /// Whether the value is a ratio, from 0 to 1.
     pub is_share: bool,
-    /// Lower end of the 95% confidence interval.
+    /// Lower bound of the 95% confidence interval.
     pub ci_lo: Option<f64>,
-    /// Upper end of the 95% confidence interval.
+    /// Upper bound of the 95% confidence interval.
     pub ci_hi: Option<f64>,
     /// How the value must compare with the limit: `<`, `<=`, `>`, `>=` or `==`.
     pub operator: &'static str,
     /// Limit of the metric.
     pub limit: f64,
-    /// Whether the case meets the threshold.
+    /// Whether the case passes the threshold.
     pub status: Status,
-    /// Why the value does not decide: `too_few_samples`, `not_guaranteed`, `not_simulated`,
-    /// `no_price`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if the case exceeds a
-    /// limit of its system.
+    /// Why the value alone does not determine the status: `too_few_samples`, `not_guaranteed`,
+    /// `not_simulated`, `no_price`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if
+    /// the case exceeds a limit of its system.
     pub reason: Option<&'static str>,
     /// Number of trials behind the value.
     pub trials: u32,

@@ -8,7 +8,7 @@ use crate::options::Options;
 use crate::results::Results;
 use crate::run::{Progress, load};
 
-/// Why reads are stale or flows fail, and what helps. It prints as `edgelag why` does.
+/// The cause of stale reads or failed flows, with fixes. Displays like `edgelag why`.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
@@ -16,7 +16,7 @@ pub struct Diagnosis {
     pub reads: Vec<Story>,
     /// What happened to each explained flow. If there is one, no read is explained.
     pub flows: Vec<Story>,
-    /// The tested fixes: first those that pass, and among them those that help most.
+    /// The tested fixes: passing fixes first, ordered by effectiveness.
     pub fixes: Vec<TestedFix>,
     /// All metrics with each fix. The cases are `no change` and the names of the fixes. `None` if
     /// there is nothing to fix, or the system allows no fix.
@@ -31,11 +31,11 @@ pub struct Diagnosis {
 ///
 /// Each fix takes about as long as a run. Results do not depend on the number of threads.
 ///
-/// The first page of this documentation has an example.
+/// See the crate-level documentation for an example.
 ///
 /// # Errors
-/// The scenario is wrong, the query selects something that it lacks, a trial exceeds its limits,
-/// or the progress function stops the work.
+/// The scenario is invalid, the query selects something that it lacks, a trial exceeds its limits,
+/// or the progress callback stops the work.
 pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
     let scenario = load(text, options)?.scenario;
     let inquiry = Inquiry::record(&scenario, options.scenario_name(), query)?;

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::KeyId;
 
-/// The array of a [`KeyRows`] has about this many places for each key that is present, at most.
+/// The array of a [`KeyRows`] has about this many slots for each key that is present, at most.
 const SLOTS_PER_KEY: usize = 64;
 
 /// The longest such array; 4 MB. Keys are usually numbered by popularity, so it serves most reads.

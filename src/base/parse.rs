@@ -55,9 +55,9 @@ impl Parse for Duration {
             let number = number.trim_end();
             let (millis, minutes) = (format!("{number}ms"), format!("{number}min"));
             let help = if Duration::parse(&millis).is_ok() && Duration::parse(&minutes).is_ok() {
-                format!("write \"{millis}\" for milliseconds or \"{minutes}\" for minutes")
+                format!("use \"{millis}\" for milliseconds or \"{minutes}\" for minutes")
             } else {
-                format!("write {}", Duration::EXPECTED)
+                format!("use {}", Duration::EXPECTED)
             };
             return Err(Problem::new(format!("`{text}` is ambiguous")).help(help));
         }
@@ -67,7 +67,7 @@ impl Parse for Duration {
                 return Err(missing_unit::<Duration>(text));
             }
             return Err(Problem::new(format!("`{text}` is not a time with a unit"))
-                .help("write for example \"250ms\", \"60s\" or \"1h30m\""));
+                .help("use a value such as \"250ms\", \"60s\" or \"1h30m\""));
         };
 
         let nanos = duration.as_nanos();
@@ -198,7 +198,7 @@ impl Parse for Probability {
     fn parse(text: &str) -> Result<Probability, Problem> {
         let Some(percent) = text.trim().strip_suffix('%') else {
             return Err(Problem::new(format!("`{text}` is not a share"))
-                .help("write a number from 0 to 1, or a percentage such as \"5%\""));
+                .help("use a number from 0 to 1, or a percentage such as \"5%\""));
         };
         Probability::from_number(parse_number(percent)? / 100.0, text)
     }
@@ -252,9 +252,7 @@ impl Parse for Bytes {
 
         let bytes = parse_number(number)? * bytes_per_unit;
         if !(0.0..=EXABYTE).contains(&bytes) {
-            return Err(Problem::new(format!(
-                "`{text}` must lie between 0 and 1 EB"
-            )));
+            return Err(Problem::new(format!("`{text}` must be between 0 and 1 EB")));
         }
         Ok(Bytes::new(bytes.round() as u64))
     }
@@ -271,14 +269,14 @@ impl Parse for Bandwidth {
                 return Err(missing_unit::<Bandwidth>(text));
             }
             let problem = Problem::new(format!("`{text}` is not a bandwidth"));
-            return Err(problem.help(format!("write {}", Bandwidth::EXPECTED)));
+            return Err(problem.help(format!("use {}", Bandwidth::EXPECTED)));
         };
 
         let bits = if let Some(bits) = amount.strip_suffix("bit") {
             parse_bit_count(bits)?
         } else {
             // The help for a size would suggest no bandwidth.
-            let help = format!("write {}", Bandwidth::EXPECTED);
+            let help = format!("use {}", Bandwidth::EXPECTED);
             let bytes = Bytes::parse(amount).map_err(|problem| problem.help(help))?;
             bytes.as_u64() as f64 * 8.0
         };
@@ -325,23 +323,23 @@ fn parse_number(text: &str) -> Result<f64, Problem> {
 }
 
 fn negative_or_infinite(text: &str) -> Problem {
-    Problem::new(format!("`{text}` must be finite and not negative"))
+    Problem::new(format!("`{text}` must be finite and non-negative"))
 }
 
 /// The problem of a text without a known unit. It suggests the usual unit if that makes it valid.
 fn missing_unit<T: Parse>(text: &str) -> Problem {
     let with_unit = format!("{}{}", text.trim(), T::USUAL_UNIT);
     if T::parse(&with_unit).is_ok() {
-        let help = format!("write \"{with_unit}\", or {}", T::EXPECTED);
+        let help = format!("use \"{with_unit}\", or {}", T::EXPECTED);
         return Problem::new(format!("`{text}` has no unit")).help(help);
     }
 
     let message = match text.parse::<f64>() {
         Ok(number) if !number.is_finite() => format!("`{text}` is not finite"),
         Ok(_) => format!("`{text}` is out of range and has no unit"),
-        Err(_) => format!("`{text}` has no known unit"),
+        Err(_) => format!("`{text}` has an unknown unit"),
     };
-    Problem::new(message).help(format!("write {}", T::EXPECTED))
+    Problem::new(message).help(format!("use {}", T::EXPECTED))
 }
 
 /// Accepts numbers as well as text, so that a number without a unit gets a helpful message instead

@@ -26,7 +26,7 @@ pub fn threads(args: &ExecutionArgs) -> usize {
 /// Does work that shares `threads` threads.
 ///
 /// # Errors
-/// The system refuses to start the threads.
+/// The OS fails to start the threads.
 pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> Result<R, CliError> {
     Ok(thread_pool(threads)?.install(work))
 }

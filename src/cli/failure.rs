@@ -11,9 +11,9 @@ use edgelag_scenario::text::escape;
 use crate::escape::escape_hidden;
 use crate::terminal::write_message;
 
-/// The exit code if thresholds are missed, or if measurements or a history fail their check.
+/// The exit code if thresholds fail, or if measurements or a history fail their check.
 pub const FAILED: u8 = 1;
-/// The exit code after a mistake in the arguments or the files.
+/// The exit code for an error in the arguments or the files.
 pub const USER_ERROR: u8 = 2;
 /// The exit code if the data cannot decide between success and [`FAILED`].
 pub const INCONCLUSIVE: u8 = 3;

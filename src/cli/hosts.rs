@@ -1,4 +1,4 @@
-//! Which requests the local servers answer. Any page in the user's browser can send them some.
+//! Which requests the local servers accept. Any page in the user's browser can send them some.
 
 use std::net::IpAddr;
 
@@ -20,7 +20,7 @@ impl Hosts {
     /// Checks a request by its headers. Links on other sites may lead to an address that `is_page`.
     ///
     /// # Errors
-    /// The reason for a refusal: the request is for a name that another site may have pointed at
+    /// The reason for a rejection: the request is for a name that another site may have pointed at
     /// this machine (DNS rebinding), or it comes from a page of another site.
     pub fn check<'h>(
         &self,
@@ -39,7 +39,7 @@ impl Hosts {
 
         let follows_link = is_page && request.opens_document();
         if request.has_foreign_origin() || (request.is_from_other_site() && !follows_link) {
-            return Err("Pages of other sites cannot use this server".to_owned());
+            return Err("Cross-site requests are not allowed".to_owned());
         }
         Ok(())
     }

@@ -29,7 +29,7 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     if name.contains(',') {
         return Err(
             CliError::user("a new scenario starts on one system").with_help(format!(
-                "name one, and compare them later: edgelag run my.toml --on {}",
+                "pick one and compare them later: edgelag run my.toml --on {}",
                 name.escape_debug()
             )),
         );

@@ -1,5 +1,5 @@
 //! Prints on standard output and standard error. Each kind of text has a function, which escapes
-//! it and breaks its lines as that kind allows.
+//! it and wraps its lines as that kind allows.
 
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::escape::{escape_hidden, escape_json};
 use crate::failure::CliError;
 use crate::terminal;
 
-/// Prints text for people. Lines are broken only for a terminal, so that other programs can search
+/// Prints text for people. Lines are wrapped only for a terminal, so that other programs can search
 /// them.
 ///
 /// # Errors
@@ -24,7 +24,7 @@ pub fn print(text: &str) -> Result<(), CliError> {
     }
 }
 
-/// Prints results or an explanation. Their lines are broken even without a terminal.
+/// Prints results or an explanation. Their lines are wrapped even without a terminal.
 ///
 /// # Errors
 /// Standard output cannot be written.
@@ -33,7 +33,7 @@ pub fn print_results(text: &str) -> Result<(), CliError> {
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }
 
-/// Prints the text of a scenario. It stays valid if its lines are broken for a terminal.
+/// Prints the text of a scenario. It stays valid if its lines are wrapped for a terminal.
 ///
 /// # Errors
 /// Standard output cannot be written.

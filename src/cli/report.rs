@@ -35,10 +35,10 @@ fn recreate_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
-            "{} has no saved trials, so only its page can be made again",
+            "{} has no saved trials, so only its HTML report can be rebuilt",
             display_path(path)
         ))
-        .with_help("give these options to `edgelag run`"));
+        .with_help("pass these options to `edgelag run`"));
     }
 
     let foreign_files = ForeignFiles::from_force(args.force);

@@ -47,7 +47,7 @@ const WATCH_INTERVAL: Duration = Duration::from_millis(50);
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
 ///
 /// # Errors
-/// The system refuses the signal handlers.
+/// The signal handlers cannot be installed.
 pub fn handle_limits() -> io::Result<()> {
     // The write then fails with an error, and the incomplete file is removed.
     #[cfg(unix)]
@@ -65,7 +65,7 @@ pub fn handle_limits() -> io::Result<()> {
 /// parent, as under `nohup`.
 ///
 /// # Errors
-/// The system refuses a thread.
+/// The OS fails to start a thread.
 pub fn end_with_parent() -> io::Result<()> {
     #[cfg(unix)]
     if let Ok(text) = std::env::var("EDGELAG_PARENT_PID")
@@ -223,7 +223,7 @@ impl Signals {
     /// [`exit_code`](Self::exit_code).
     ///
     /// # Errors
-    /// The system refuses the signal handlers.
+    /// The signal handlers cannot be installed.
     pub fn listen() -> Result<Signals, CliError> {
         defer().map_err(|error| CliError::io("installing signal handlers", &error))?;
         Ok(Signals {

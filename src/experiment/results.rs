@@ -158,7 +158,7 @@ impl Results {
         compare_sides(&sides, &self.summary)
     }
 
-    /// Decides what the results answer. They must be those of `scenario`.
+    /// Draws a conclusion from the results. They must be those of `scenario`.
     ///
     /// # Panics
     /// If a case of the results is not one of the scenario.

@@ -9,10 +9,10 @@ use crate::analysis::{Explanation, FlowExplanation, RecordedTrial, WhyError, Why
 use crate::fixes::FixPlan;
 use crate::render::{FixComparison, Why, without_failed_flows, without_stale_reads};
 
-/// A question about stale reads or broken flows, with the trial that answers it.
+/// A question about stale reads or failed flows, with the trial that answers it.
 pub struct Inquiry<'a> {
     scenario: &'a Scenario,
-    /// What the answer calls the scenario.
+    /// What the output calls the scenario.
     name: &'a str,
     query: &'a WhyQuery,
     trial: RecordedTrial<'a>,

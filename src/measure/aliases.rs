@@ -7,7 +7,7 @@ use std::path::Path;
 use edgelag_model::topology::locations_named;
 use edgelag_scenario::text::check_name;
 
-/// Locations by the names of places in files, or by the names of files, as the user gives them.
+/// User-defined aliases that map names in files, or file names, to locations.
 pub type LocationAliases = BTreeMap<String, String>;
 
 /// The machine that has measured round trips, if nothing names it.
@@ -15,13 +15,13 @@ pub(crate) const UNNAMED_CLIENT: &str = "client";
 /// The machine that has answered, if nothing names it.
 pub(crate) const UNNAMED_SERVER: &str = "server";
 
-/// The name of a place in scenarios: what the user says, a built-in location at the beginning of a
+/// A location's name in scenarios: what the user says, a built-in location at the beginning of a
 /// host name, or the name itself. It is always a valid name.
 pub(crate) fn location(name: &str, aliases: &LocationAliases) -> String {
     known_location(name, aliases).unwrap_or_else(|| valid_name(name))
 }
 
-/// The location of a place, if the user or the built-in list knows it.
+/// The location for a name, if the user or the built-in list knows it.
 pub(crate) fn known_location(name: &str, aliases: &LocationAliases) -> Option<String> {
     if let Some(given) = aliases.get(name) {
         return Some(built_in(given).map_or_else(|| valid_name(given), str::to_owned));

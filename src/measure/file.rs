@@ -137,7 +137,7 @@ impl Source {
     }
 }
 
-/// Evaluates the files, in their order. Files of the same format and place are one log.
+/// Evaluates the files, in their order. Files of the same format and location are one log.
 pub(crate) fn sources(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,

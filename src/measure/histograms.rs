@@ -21,7 +21,7 @@ pub(crate) struct Histogram {
     pub(crate) sum: Option<f64>,
 }
 
-/// The histograms of a file, added up by place and operation.
+/// The histograms of a file, added up by location and operation.
 pub(crate) struct Histograms {
     purpose: Purpose,
     /// How many requests have no time here, because a cache has answered them.
@@ -111,8 +111,7 @@ impl Histograms {
         OutcomeCounts::report(&outcomes, measured, self.purpose);
         if self.hits_left_out > 0.0 {
             measured.warn(format!(
-                "a cache answered {:.0} requests; the rates include them, but the times of the \
-                 store do not",
+                "a cache served {:.0} requests; the rates include them, but service times do not",
                 self.hits_left_out
             ));
         }

@@ -1,15 +1,15 @@
 //! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load
 //! generators and network tools. Writes it as a part of a scenario, or as values to compare with a
-//! simulation. Judges histories of operations.
+//! simulation. Checks histories of operations.
 //!
 //! ```
-//! use edgelag_measure::{MeasurementFile, Places, Purpose, fragment};
+//! use edgelag_measure::{LocationAliases, MeasurementFile, Purpose, fragment};
 //!
 //! let table = b"operation,p50_ms,p99_ms\nread,12,80\n";
 //! let file = MeasurementFile::read("dashboard.csv", table, Purpose::Calibration)?;
 //! assert_eq!(file.lines().read(), 2);
 //!
-//! let scenario = fragment(vec![file], &Places::new())?.text;
+//! let scenario = fragment(vec![file], &LocationAliases::new())?.text;
 //! assert!(scenario.contains(r#"service.read = { p50 = "12ms", p99 = "80ms" }"#));
 //! # Ok::<(), edgelag_measure::ReadError>(())
 //! ```

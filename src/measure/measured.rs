@@ -14,7 +14,7 @@ pub enum Purpose {
     /// To describe the store: times of cache hits, of a warm-up and of a saturated server are left
     /// out.
     Calibration,
-    /// To judge a simulation: all times count, because the worst ones decide it.
+    /// To validate a simulation: all times count, because the worst ones decide it.
     Validation,
 }
 
@@ -82,7 +82,7 @@ impl Measured {
             .chain(of_traffic.filter_map(Option::as_deref))
     }
 
-    /// The places that have times or round trips.
+    /// The locations that have times or round trips.
     pub(crate) fn measured_locations(&self) -> impl Iterator<Item = &str> {
         let of_times = self.times.iter().map(|times| &times.of.location_name);
         let ends = self.round_trips.iter().map(|trips| &trips.ends);
@@ -93,7 +93,7 @@ impl Measured {
     }
 }
 
-/// The requests of one operation at one place.
+/// The requests of one operation at one location.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Group {
     /// As the file names it; `None` if it names none.
@@ -102,7 +102,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// An empty name is no place.
+    /// An empty name means no location.
     pub(crate) fn new(location_name: Option<&str>, operation: Operation) -> Group {
         Group {
             location_name: location_name
@@ -173,7 +173,7 @@ pub(crate) struct RoundTrips {
     pub(crate) values: Distribution,
 }
 
-/// The requests of all places in the same period.
+/// The requests of all locations in the same period.
 #[derive(Clone, Debug)]
 pub(crate) struct Traffic {
     /// The length of the period. `None` if the file has rates: the counts are then those of one
@@ -218,7 +218,7 @@ impl Traffic {
     }
 }
 
-/// The requests from one place.
+/// The requests from one location.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestCounts {
     pub(crate) reads: f64,

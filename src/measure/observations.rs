@@ -24,8 +24,8 @@ pub struct Observations {
     pub omissions: Vec<String>,
 }
 
-/// The values of files that were read for a [`Purpose::Validation`]. A file without places has the
-/// location in its name, or the one that `aliases` gives to its name.
+/// The values of files that were read for a [`Purpose::Validation`]. A file without locations has
+/// the location in its name, or the one that `aliases` gives to its name.
 ///
 /// # Errors
 /// A file has nothing to compare.
@@ -37,9 +37,9 @@ pub fn observations(
     for mut source in sources(files, aliases, Purpose::Validation) {
         let mut values = values_of(&mut source);
         if values.is_empty() {
-            source.measured.note(
-                "a validation needs latencies of clients, hit ratios or shares of stale reads",
-            );
+            source
+                .measured
+                .note("validation needs client latencies, hit ratios or stale read rates");
             return Err(source.nothing_usable());
         }
 
@@ -62,7 +62,7 @@ fn values_of(source: &mut Source) -> Vec<Observation> {
     let mut assumptions = BTreeSet::new();
 
     if measured.times.iter().any(|it| it.kind == TimeKind::Service) {
-        measured.leave_out("its times are not compared, because the network is not in them");
+        measured.leave_out("its times are not compared, because they exclude network latency");
     }
     for times in measured
         .times

@@ -13,12 +13,12 @@ pub(crate) enum Outcome {
     Answered,
     /// The store works, but the request was wrong or its key is missing.
     ClientError,
-    /// The store failed, refused the load, or did not answer in time.
+    /// The store failed, rejected the load, or did not respond in time.
     Failed,
 }
 
 impl Outcome {
-    /// By the status of HTTP. Tools write 0 for no answer, and nginx 499 if the client gave up.
+    /// By the status of HTTP. Tools write 0 for no response, and nginx 499 if the client gave up.
     pub(crate) fn from_status(status: u16) -> Outcome {
         match status {
             0..100 | 408 | 429 | 499.. => Outcome::Failed,
@@ -92,13 +92,13 @@ impl OutcomeCounts {
         let client_errors: f64 = by_group.values().map(|counts| counts.client_errors).sum();
 
         let describe = |count: f64, what| {
-            format!("{count:.0} of {total:.0} requests {what}; their times are left out")
+            format!("{count:.0} of {total:.0} requests {what}; their times are excluded")
         };
         if failed > 0.0 {
             measured.warn(describe(failed, "failed"));
         }
         if client_errors > 0.0 {
-            measured.leave_out(describe(client_errors, "have a status 4xx"));
+            measured.leave_out(describe(client_errors, "have a 4xx status"));
         }
         if purpose == Purpose::Calibration {
             return;

@@ -49,8 +49,8 @@ struct KeyOperations<'h> {
     reads: BTreeMap<&'h str, Vec<Operation>>,
 }
 
-/// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer
-/// are left out; [`History::skipped`] counts them.
+/// Checks the reads of each location. Writes commit at their `end_ns`. Operations without a
+/// response are left out; [`History::skipped`] counts them.
 ///
 /// # Errors
 /// A successful operation has no version, or there are too many writes for the number of locations.

@@ -389,14 +389,14 @@ pub enum Disk {
     Lost,
 }
 
-/// What clients at a site that is down do.
+/// What clients do when their location is down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClientsOfSite {
     /// Their operations fail immediately.
     #[default]
     Fail,
-    /// After the detection time, the nearest other client location of their namespace that is not
-    /// known to be down or unreachable serves them. The network delay applies.
+    /// After the detection time, they fail over to the namespace's nearest client location that is
+    /// not known to be down or unreachable. The network delay applies.
     NextNearest,
 }

@@ -14,7 +14,7 @@ use edgelag_base::{Duration, KeyId, RateLimit, Time, defaults};
 pub struct QuotaSpec {
     /// Maximum rate of writes to the same key; default unlimited.
     pub writes_per_key: Option<RateLimit>,
-    /// Maximum rate of reads and writes together to each partition; default unlimited.
+    /// Maximum combined rate of reads and writes to each partition; default unlimited.
     pub requests: Option<RateLimit>,
     /// Maximum rate of reads from each partition; default unlimited.
     pub reads: Option<RateLimit>,

@@ -10,7 +10,7 @@ pub const RETRANSMISSION_TIMEOUT: Duration = Duration::from_nanos(200_000_000);
 /// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
 const MAX_DOUBLINGS: u32 = 9;
 
-/// After this time without an answer, replicas open a new connection. It is the default of Redis
+/// After this time without a response, replicas open a new connection. It is the default of Redis
 /// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
 const REPLACED_AFTER: Duration = Duration::from_nanos(60_000_000_000);
 

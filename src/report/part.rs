@@ -1,4 +1,4 @@
-//! A section of a page besides the answer: an explanation, or the card of a validation.
+//! A section of a page besides the summary: an explanation, or the card of a validation.
 
 use serde::{Deserialize, Serialize};
 

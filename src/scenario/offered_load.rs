@@ -26,7 +26,7 @@ pub(crate) struct OfferedLoad {
     pub(crate) uncached: f64,
     /// Seconds of work at the replicas for the misses of caches; a lower bound.
     pub(crate) misses: f64,
-    /// Seconds of work for reads, if caches answer all of them.
+    /// Seconds of work for reads, if caches serve all of them.
     pub(crate) hits: f64,
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn estimate_loads(case: &Case) -> OfferedLoads {
     };
     for clients in &case.populations {
         for stream in &clients.streams {
-            // Closed-loop clients wait for each answer, so they cannot overload a server.
+            // Closed-loop clients wait for each response, so they cannot overload a server.
             if matches!(stream.process, ArrivalProcess::Closed { .. }) {
                 continue;
             }
@@ -207,14 +207,14 @@ pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Durati
     sum / f64::from(KEY_DRAWS)
 }
 
-/// A replica that answers reads.
+/// A replica that serves reads.
 pub(crate) struct AskedReplica {
     pub(crate) at: LocationIx,
     /// The mean number of requests that it receives for each read.
     pub(crate) requests_per_read: f64,
 }
 
-/// The replicas that answer the reads from a location.
+/// The replicas that serve the reads from a location.
 fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedReplica> {
     let Namespace {
         policy, placement, ..
@@ -232,7 +232,7 @@ fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedRepli
     replicas
 }
 
-/// The replicas that answer the reads on one route.
+/// The replicas that serve the reads on one route.
 pub(crate) fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<AskedReplica> {
     if route.serving_replica().is_some() {
         return vec![AskedReplica {

@@ -14,11 +14,11 @@ pub(crate) const PRESET_PREFIX: &str = "preset:";
 pub struct Preset {
     /// Its name, as in `system = "NAME"`.
     pub name: &'static str,
-    /// What answers call it, such as `Workers KV`; short enough for a row of a table.
+    /// Its name in summaries, such as `Workers KV`; short enough for a row of a table.
     pub title: &'static str,
     /// What it models, in one line.
     pub about: &'static str,
-    /// Its TOML text, with sources and dates of its figures, and marked assumptions.
+    /// Its TOML text, with sources and dates of its values, and marked assumptions.
     pub text: &'static str,
 }
 
@@ -64,13 +64,13 @@ presets! {
     "workers-kv" as "Workers KV":
         "Cloudflare Workers KV, 2025-26: edge caches, a regional tier, reads race two stores",
     "workers-kv-instant" as "KV Instant":
-        "Cloudflare Workers KV Instant, 2026: up to 1 MB, pushed to every city in about 0.1 s",
+        "Cloudflare Workers KV Instant, 2026: up to 1 MB, pushed to every location in about 0.1 s",
     "durable-objects" as "Durable Objects":
         "Cloudflare Durable Objects: an object for each key, in a data center near its creator",
 
     // Edge stores and caches.
     "fastly-kv" as "Fastly KV":
-        "Fastly KV Store: copies at POPs, which follow a write after an assumed time",
+        "Fastly KV Store: copies at POPs, updated after an assumed delay",
     "cloudfront-kvs" as "CloudFront KVS":
         "AWS CloudFront KeyValueStore: a full copy of up to 5 MB at each edge",
     "vercel-edge-config" as "Vercel Global Config":
@@ -78,9 +78,9 @@ presets! {
     "gcore-fastedge" as "Gcore FastEdge":
         "Gcore FastEdge KV: an instance at every edge, 1 to 2 s behind",
     "quicksilver" as "Quicksilver":
-        "Cloudflare Quicksilver: all data pushed to every city, consistent within seconds",
+        "Cloudflare Quicksilver: all data pushed to every location, consistent within seconds",
     "quicksilver-v2" as "Quicksilver v2":
-        "Cloudflare Quicksilver v2, 2025: as Quicksilver, with published read latencies",
+        "Cloudflare Quicksilver v2, 2025: like Quicksilver, with published read latencies",
     "netlify-blobs" as "Netlify Blobs":
         "Netlify Blobs, eventual: one region, edge copies up to 60 s old",
     "netlify-blobs-strong" as "Netlify Blobs strong":
@@ -96,7 +96,7 @@ presets! {
     "cdn-purge-fastly" as "Fastly CDN":
         "A CDN purged by key in 150 ms on average, as published by Fastly",
     "cdn-shield-fastly" as "Fastly CDN with shield":
-        "A CDN with a shield near the origin and soft purges, as Fastly offers",
+        "A CDN with a shield near the origin and soft purges, as offered by Fastly",
     "dns" as "Textbook DNS":
         "Textbook DNS: a zone, resolvers and stub caches, with zone TTLs and negative caching",
 
@@ -125,9 +125,9 @@ presets! {
     "mongodb-majority" as "MongoDB majority":
         "MongoDB: writes wait for a majority, reads at the primary",
     "mongodb-nearest" as "MongoDB nearest":
-        "MongoDB: reads at the nearest member, whatever it has",
+        "MongoDB: reads at the nearest member, even if it lags",
     "redis-replicas" as "Redis replicas":
-        "Redis or Valkey with asynchronous replicas, reads at the nearest",
+        "Redis or Valkey with asynchronous replicas, reads at the nearest replica",
     "elasticache-global" as "ElastiCache Global":
         "Amazon ElastiCache Global Datastore: Valkey or Redis with clusters in two more regions",
     "s3-replication" as "S3 replication":
@@ -140,23 +140,23 @@ presets! {
     "cosmos-bounded" as "Cosmos DB bounded":
         "Azure Cosmos DB, bounded staleness: writes throttled at 300 s or 100,000 operations",
     "cosmos-session" as "Cosmos DB session":
-        "Azure Cosmos DB, session: a token guarantees own writes, other writes arrive in order",
+        "Azure Cosmos DB, session: read-your-writes with a token, other writes arrive in order",
     "cosmos-eventual" as "Cosmos DB eventual":
-        "Azure Cosmos DB, eventual, in one region: a read asks any one of four replicas",
+        "Azure Cosmos DB, eventual, in one region: reads go to any one of four replicas",
 
     // Every replica accepts writes.
     "dynamo-quorum" as "Dynamo quorum":
         "Textbook: a Dynamo-style leaderless quorum over three continents, N=3 R=2 W=2",
     "cassandra-local-quorum" as "Cassandra":
-        "Apache Cassandra, LOCAL_QUORUM: a majority of the local data center answers",
+        "Apache Cassandra, LOCAL_QUORUM: a majority of the local data center responds",
     "cassandra-each-quorum" as "Cassandra EACH_QUORUM":
         "Apache Cassandra, EACH_QUORUM: writes wait for a majority in each data center",
     "cassandra-one" as "Cassandra ONE":
-        "Apache Cassandra, ONE: the nearest of six replicas answers",
+        "Apache Cassandra, ONE: the nearest of six replicas responds",
     "riak" as "Riak":
         "Riak KV: N = 3, R = W = 2, sloppy, with hints and anti-entropy",
     "dynamodb" as "DynamoDB":
-        "DynamoDB in one region: three zones, any of which answers an eventually consistent read",
+        "DynamoDB in one region: three zones, any of which serves an eventually consistent read",
     "dynamodb-gsi" as "DynamoDB index":
         "DynamoDB, read through a global secondary index, which follows its table",
     "dynamodb-mrec" as "DynamoDB eventual":
@@ -176,7 +176,7 @@ presets! {
     "deno-kv" as "Deno KV":
         "Deno KV, eventual reads: a quorum in the primary region, replicas within 5 s",
     "deno-kv-strong" as "Deno KV strong":
-        "Deno KV, strong reads: answered in the primary region",
+        "Deno KV, strong reads: served in the primary region",
     "spanner" as "Spanner":
         "Google Spanner, strong reads: Paxos over two regions and a witness",
     "spanner-stale" as "Spanner stale reads":
@@ -195,13 +195,13 @@ presets! {
         "etcd, linearizable reads: Raft over three regions, the leader confirms each read with a \
          majority",
     "etcd-serializable" as "etcd serializable":
-        "etcd, serializable reads: any member answers from its applied state",
+        "etcd, serializable reads: any member responds from its applied state",
     "consul" as "Consul":
-        "Consul, default reads: Raft, the leader answers while it holds its lease",
+        "Consul, default reads: Raft, the leader responds while it holds its lease",
     "consul-consistent" as "Consul consistent":
         "Consul, consistent reads: the leader confirms each read with a majority",
     "consul-stale" as "Consul stale reads":
-        "Consul, stale reads: any server answers from its own state",
+        "Consul, stale reads: any server responds from its own state",
     "zookeeper" as "ZooKeeper":
         "Apache ZooKeeper: ZAB, reads at the member that the client is connected to",
     "zookeeper-sync" as "ZooKeeper with sync":

@@ -37,7 +37,7 @@ fn make_keys_optional(schema: &mut Value) {
 
 fn extends_schema() -> Value {
     json!({
-        "description": "Path of a scenario file that this one changes. Tables are merged key by \
+        "description": "Path to a base scenario file to inherit from. Tables are merged key by \
                         key. Lists, maps of locations, `mix` and a different choice replace the \
                         inherited value; `{}` empties a table and \"off\" removes a key.",
         "type": "string"

@@ -121,7 +121,7 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     let loops = case.closed_loops();
     let of_loops = (MIN_CYCLES * loops.longest_response).min(MAX_OPERATIONS / loops.highest_rate);
 
-    // Measuring for less than the time scale would waste most of the work on the lead.
+    // Measuring for less than the time scale would waste most of the work on settling.
     let shortest = scale.max(MIN_OPERATIONS / rate).max(of_loops).max(1.0);
     let mut wanted = shortest;
     for index in case.namespace_indices() {

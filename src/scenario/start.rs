@@ -1,7 +1,7 @@
 //! How trials start: in the steady state, or with empty caches.
 //!
 //! The clients of a namespace start before time zero, and nothing is measured until then. This
-//! *lead* is the namespace's settling time, after which its caches, values, replicas, flows and
+//! is the namespace's *settling time*, after which its caches, values, replicas, flows and
 //! queues no longer show how they started. It does not depend on the duration.
 
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ const MAX_FIRST_READS: f64 = 1e-6;
 /// An estimated number of requests is too large by at most this factor.
 const SEARCH_STEP: f64 = 1.25;
 
-/// One of this many random expiries or delays may be longer than the lead.
+/// One of this many random expiries or delays may be longer than the settling time.
 const RARE_DRAWS: f64 = 1_000.0;
 
 /// After this many mean times between events, less than 1% of a start is left.
@@ -52,7 +52,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
 
     for index in case.namespace_indices() {
         if can_start_early(case, index) {
-            case.namespaces[index].begins = Time::ZERO.earlier_by(lead(case, index));
+            case.namespaces[index].begins = Time::ZERO.earlier_by(settling_time(case, index));
             expire_initial_values(case, index);
             exhaust_quota(case, index);
         }
@@ -61,8 +61,8 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
     // Each round carries the earliest begin one namespace further along a chain.
     while begin_with_partners(case) {}
 
-    // Empty caches would flood the servers, whose backlog can outlast the lead or start a retry
-    // storm. Closed loops cannot flood them, but would race ahead without queues.
+    // Empty caches would flood the servers, whose backlog can outlast the settling time or start a
+    // retry storm. Closed loops cannot flood them, but would race ahead without queues.
     if case.has_queues() && case.closed_loop_clients().next().is_none() {
         let cached = case
             .namespace_indices()
@@ -73,7 +73,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
 }
 
 /// In the steady state, the value of a key is that of its last write. If that write expires, it
-/// either happened during the lead or is gone, so the key needs no initial value.
+/// either happened during the settling time or is gone, so the key needs no initial value.
 fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
     if case.writers(index).all(|it| it.expires.is_none()) {
         return;
@@ -146,12 +146,15 @@ fn begin_with_partners(case: &mut Case) -> bool {
     has_moved
 }
 
-/// The lead after which all namespaces are in the steady state.
-pub(crate) fn longest_lead(case: &Case) -> Duration {
+/// The settling time after which all namespaces are in the steady state.
+pub(crate) fn longest_settling_time(case: &Case) -> Duration {
     let early = case
         .namespace_indices()
         .filter(|&it| can_start_early(case, it));
-    early.map(|it| lead(case, it)).max().unwrap_or_default()
+    early
+        .map(|it| settling_time(case, it))
+        .max()
+        .unwrap_or_default()
 }
 
 /// The time that the caches of traced namespaces need to fill. A trace has no operations before
@@ -165,7 +168,7 @@ pub(crate) fn warmup_of_traces(case: &Case) -> Duration {
 }
 
 /// How long before time zero the clients of a namespace start.
-fn lead(case: &Case, index: NamespaceIx) -> Duration {
+fn settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let expiries = case.writers(index).filter_map(|writers| {
         let expiry = writers.expires.as_ref()?.rare(RARE_DRAWS);
         // When a miss comes depends on the value before it.
@@ -232,7 +235,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     time + of_quota.unwrap_or_default()
 }
 
-/// Whether a permanent fault may keep writes from a replica that still answers reads.
+/// Whether a permanent fault may keep writes from a replica that still serves reads.
 fn has_permanent_cut(case: &Case) -> bool {
     let is_cut = |effect: &FaultEffect| match effect {
         FaultEffect::Link { impairment, .. } => matches!(impairment, LinkImpairment::Down),
@@ -262,13 +265,13 @@ pub(crate) fn time_scale(case: &Case) -> Duration {
         .namespace_indices()
         .map(|it| longest_wait_of_flows(case, it));
     let of_traffic = flows.max().unwrap_or_default() + queue_settling_time(case);
-    longest_lead(case).max(of_traffic)
+    longest_settling_time(case).max(of_traffic)
 }
 
 /// The time that the slowest queue needs to reach its steady length.
 ///
 /// The relaxation time of an M/M/c queue is S / (c (1 − √ρ)²) (P. Morse, Stochastic properties of
-/// waiting lines, Operations Research 3(3), 1955). A queue with K places has settled once it could
+/// waiting lines, Operations Research 3(3), 1955). A queue with K slots has settled once it could
 /// have filled or emptied, after K S / (c |ρ − 1|). Any other overloaded queue never settles.
 fn queue_settling_time(case: &Case) -> Duration {
     let mut longest: f64 = 0.0;
@@ -412,8 +415,8 @@ fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
 
 /// The part of a settling time that the warm-up does not cover.
 ///
-/// Another lead gives a trial other arrivals. So negligible times get none, and cases that differ
-/// only in them still compare the same operations.
+/// A different settling time changes a trial's arrivals. So negligible times get none, and cases
+/// that differ only in them still compare the same operations.
 fn unless_negligible(case: &Case, settling_time: Duration) -> Duration {
     /// The share of the measured time that may be unsettled.
     const NEGLIGIBLE_SHARE: f64 = 0.01;
@@ -651,7 +654,7 @@ pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f
 }
 
 /// The mean rate at which clients at `location` read from a namespace. The read that begins an
-/// update counts, too. Peaks do not count, because the lead has none.
+/// update counts, too. Peaks do not count, because the settling time has none.
 fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
     case.clients(index)
         .flat_map(|clients| &clients.streams)

@@ -44,7 +44,7 @@ pub(crate) enum AnalysisError {
     Failed(CliError),
 }
 
-/// Runs one analysis at a time on another thread, while the server answers other requests.
+/// Runs one analysis at a time on another thread, while the server handles other requests.
 pub(crate) struct Analyst {
     scenario: Arc<ServedScenario>,
     turn: Arc<Semaphore>,
@@ -75,7 +75,7 @@ impl Analyst {
             let result = analyze_within_memory(&scenario, read, &|| sender.is_closed());
             drop(turn);
             if let Some(result) = result.transpose() {
-                // A client that has left needs no answer.
+                // A disconnected client needs no response.
                 let _ = sender.send(result);
             }
         });
@@ -96,7 +96,7 @@ fn analyze_within_memory(
     read: StaleRead,
     is_abandoned: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, AnalysisError> {
-    // The refusal is kept, because stopping frees the memory that has caused it.
+    // The rejection is kept, because stopping frees the memory that has caused it.
     let refusal = OnceLock::new();
     let is_wanted = || {
         if let Err(error) = MemoryLimit(served.max_memory).check() {
@@ -140,7 +140,9 @@ fn analyze(
         record.begun == entry.begun && clients.name.starts_with(OUTSIDE)
     };
     let Some(record) = history.records.iter().position(is_the_read) else {
-        return Err(CliError::user("the replay of the session lacks this read"));
+        return Err(CliError::user(
+            "this read is missing from the session replay",
+        ));
     };
     let selected = SelectedRead {
         record,
@@ -218,8 +220,8 @@ fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
     let about_keys = if cause == Some(Cause::NegativeEntry) {
         "Do not read a key before it exists: caches also keep \"not found\"."
     } else {
-        "Put a version into the key, and give the reader the new key: a value that never changes \
-         is never old."
+        "Put a version into the key, and give the reader the new key: immutable values are never \
+         stale."
     };
     let mut advice = vec![
         "After a put or a delete, use what you have just written instead of reading it again."
@@ -232,8 +234,7 @@ fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
 
     if namespace.min_ttl() > Duration::ZERO {
         advice.push(format!(
-            "A shorter TTL makes old values disappear sooner, but the service accepts no less \
-             than {} s.",
+            "A shorter TTL expires stale values sooner, but the service minimum is {} s.",
             namespace.min_ttl().as_secs_f64()
         ));
     }

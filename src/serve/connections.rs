@@ -28,10 +28,10 @@ use crate::workers_kv::{binding, rest_api};
 
 /// Maximum number of open connections. Further ones wait.
 const CONNECTIONS: u64 = 16_384;
-/// How long a connection may take to send the rest of an answer before it is closed.
+/// How long a connection may take to send the rest of a response before it is closed.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(2);
 /// A connection is closed after this time without a complete head of a request, or if the client
-/// does not read an answer.
+/// does not read a response.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// While a client waits for a connection, an idle one is closed after each such interval.
 const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
@@ -74,7 +74,7 @@ fn max_connections(ports: usize) -> usize {
 
     /// Files that the process opens besides connections and ports.
     const OTHER_FILES: u64 = 128;
-    // Each port also holds the connection that waits for a place.
+    // Each port also holds the connection that waits for a slot.
     let others = OTHER_FILES + 2 * ports as u64;
 
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
@@ -133,11 +133,11 @@ async fn serve_connection(
     server: &Server,
     connections: &Connections,
 ) {
-    // Otherwise the end of a long answer could wait for an acknowledgment. The answer is complete
-    // even without it.
+    // Otherwise the end of a long response could wait for an acknowledgment. The response is
+    // complete even without it.
     let _ = stream.set_nodelay(true);
 
-    // Counts the beginning and the end of each request, so it is odd while an answer is computed.
+    // Counts the beginning and the end of each request, so it is odd while a response is computed.
     let activity = AtomicU32::new(0);
     let service = service_fn(async |request| {
         activity.fetch_add(1, Ordering::Relaxed);
@@ -194,7 +194,7 @@ async fn respond(
     response
 }
 
-/// Answers a request by the protocol that its path belongs to.
+/// Handles a request by the protocol that its path belongs to.
 async fn route(
     server: &Server,
     request: Request<Incoming>,

@@ -18,7 +18,7 @@ use crate::store::{ClockState, LogEntry};
 /// The longest time that a request can ask for, in seconds. The duration is usually much closer.
 const MAX_ADVANCE: f64 = 1e9;
 
-/// Answers a request to the session itself.
+/// Handles a request to the session itself.
 pub(crate) async fn respond<B>(
     server: &Server,
     request: &Request<B>,

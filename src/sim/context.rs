@@ -21,8 +21,8 @@ pub(crate) struct Context<'a> {
     pub(crate) faults: Option<Box<Faults<'a>>>,
     /// Records everything that happens to one key; `None` if no key is traced.
     pub(crate) tracer: Option<Box<Tracer>>,
-    /// The sum over all operations of a hash of random stream, answer time and returned version.
-    /// Equal fingerprints mean equal answers.
+    /// The sum over all operations of a hash of random stream, finish time and returned version.
+    /// Equal fingerprints mean equal responses.
     pub(crate) fingerprint: u64,
     /// Number of events so far.
     pub(crate) events: u64,
@@ -95,12 +95,12 @@ impl<'a> Context<'a> {
         self.trial.weight(namespace, key, self.now())
     }
 
-    /// Adds the answer to an operation to the fingerprint.
+    /// Adds the response to an operation to the fingerprint.
     #[inline]
     pub(crate) fn count_response(&mut self, rng_stream: RngStream, at: Time, version: Version) {
         let label = at.label() ^ u64::from(version.number()).rotate_right(20);
         let hash = rng_stream.substream(label).bits();
-        // A sum does not depend on the order in which an execution finds the answers.
+        // A sum does not depend on the order in which an execution finds the responses.
         self.fingerprint = self.fingerprint.wrapping_add(hash);
     }
 

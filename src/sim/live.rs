@@ -3,7 +3,7 @@
 //!
 //! Each operation, whether from outside or of a simulated client, is simulated like the row of a
 //! replayed trace, with the same random numbers. So a session can be recorded as traces, and their
-//! replay returns the same answers.
+//! replay returns the same responses.
 
 use rustc_hash::FxHashSet;
 

@@ -78,7 +78,7 @@ impl<'a> Meter<'a> {
         self.tally
     }
 
-    /// Judges a read of `key` that began at `invoked` and returns a version at `at`.
+    /// Checks a read of `key` that began at `invoked` and returns a version at `at`.
     #[inline(always)]
     pub(crate) fn verdict(
         &mut self,
@@ -103,7 +103,7 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Judges a read of `key`, or the read of an update, and counts it.
+    /// Checks a read of `key`, or the read of an update, and counts it.
     #[inline(always)]
     pub(crate) fn count_read(
         &mut self,
@@ -180,8 +180,8 @@ impl<'a> Meter<'a> {
             .count(bytes, is_hit, weight);
     }
 
-    /// The size of an answer to a client; 0 if it contains no value, or if the bytes of answers are
-    /// not counted.
+    /// The size of a response to a client; 0 if it contains no value, or if the bytes of responses
+    /// are not counted.
     #[inline]
     fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
         if self.counts_response_bytes && !snapshot.is_not_found() {

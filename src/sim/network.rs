@@ -25,7 +25,7 @@ pub(crate) struct Redirection {
 }
 
 impl Context<'_> {
-    /// The delay of a request or its answer; `None` within one location, where no message is
+    /// The delay of a request or its response; `None` within one location, where no message is
     /// needed.
     #[inline]
     pub(crate) fn message_delay(
@@ -42,8 +42,8 @@ impl Context<'_> {
         }
     }
 
-    /// As [`Context::message_delay`], for the answer of a coordinator. If its replica goes down, it
-    /// no longer resends the answer.
+    /// As [`Context::message_delay`], for the response of a coordinator. If its replica goes down,
+    /// it no longer resends the response.
     #[inline]
     pub(crate) fn reply_delay(
         &self,

@@ -11,9 +11,9 @@ pub(crate) const WRITE: Priority = Priority(0);
 pub(crate) const WRITE_BEGINS: Priority = Priority(1);
 /// Purges of caches. They come after write-throughs, whichever was sent first.
 pub(crate) const PURGE: Priority = Priority(2);
-/// Requests of reads to the replicas, and answers from the replicas or the upper tier.
+/// Requests of reads to the replicas, and responses from the replicas or the upper tier.
 pub(crate) const READ_RESPONSE: Priority = Priority(3);
-/// Requests of reads to the upper tier, and answers from a location to its client.
+/// Requests of reads to the upper tier, and responses from a location to its client.
 pub(crate) const READ_REQUEST: Priority = Priority(4);
 /// Reads that reach their location after an access delay.
 pub(crate) const READ_ARRIVES: Priority = Priority(5);
@@ -22,7 +22,8 @@ pub(crate) const READ_BEGINS: Priority = Priority(6);
 /// Observers, after everything else.
 pub(crate) const OBSERVER: Priority = Priority(7);
 
-/// The rank of the answer to a read. Answers come in the order of the numbers of their requests.
+/// The rank of the response to a read. Responses come in the order of the numbers of their
+/// requests.
 pub(crate) const fn rank_of_response(request: u32) -> EventRank {
     EventRank {
         number: request,
@@ -30,7 +31,7 @@ pub(crate) const fn rank_of_response(request: u32) -> EventRank {
     }
 }
 
-/// The rank of a voter's confirmation of the leader: after the answer to the same request.
+/// The rank of a voter's confirmation of the leader: after the response to the same request.
 pub(crate) const fn rank_of_confirmation(request: u32, voter: ReplicaIx) -> EventRank {
     EventRank {
         number: request,

@@ -61,7 +61,7 @@ impl RequestRecords {
         self.records.get(id.into())
     }
 
-    /// The place of an operation's current attempt in the history; `None` if it is not recorded.
+    /// The position of an operation's current attempt in the history; `None` if it is not recorded.
     pub(crate) fn history(&self, operation: &Operation) -> Option<HistoryIx> {
         self.of(operation)?.current.history
     }
@@ -112,7 +112,7 @@ pub(crate) struct RequestRecord {
     pub(crate) user: Option<ClientId>,
     /// The client in a closed loop that continues when the request ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
-    /// The step of a flow to which it belongs, until it has its own answer or failure.
+    /// The step of a flow to which it belongs, until it has its own response or failure.
     pub(crate) step: Option<PartOfStep>,
     /// The change of its flow. A write can get its version after the flow has given up.
     pub(crate) change: Option<PartOfChange>,
@@ -191,12 +191,12 @@ impl RequestRecord {
         });
     }
 
-    /// The number of RPCs whose answers the client waits for.
+    /// The number of RPCs whose responses the client waits for.
     pub(crate) fn count_awaited(&self) -> usize {
         self.rpcs().filter(|rpc| rpc.is_awaited).count()
     }
 
-    /// The client ignores the answers to all RPCs so far.
+    /// The client ignores the responses to all RPCs so far.
     pub(crate) fn stop_waiting(&mut self) {
         self.current.is_awaited = false;
         for rpc in &mut self.others {
@@ -205,7 +205,7 @@ impl RequestRecord {
     }
 }
 
-/// One message of a client to a location, and its answer. Each has a random stream of its own,
+/// One message of a client to a location, and its response. Each has a random stream of its own,
 /// which identifies it within its request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rpc {
@@ -216,11 +216,11 @@ pub(crate) struct Rpc {
     pub(crate) redirected_from: Option<LocationIx>,
     /// Whether its response has yet to reach the client. Only tracked for requests with timers.
     pub(crate) is_in_flight: bool,
-    /// Whether the client would accept its answer. Only timers make a client stop waiting.
+    /// Whether the client would accept its response. Only timers make a client stop waiting.
     pub(crate) is_awaited: bool,
     /// Whether the TTLs of the request apply: not to hedged copies, and not after its success.
     pub(crate) sets_ttls: bool,
-    /// The position in the log that a replica has sent with its answer, for a session token.
+    /// The position in the log that a replica has sent with its response, for a session token.
     pub(crate) position: Position,
 }
 
@@ -269,7 +269,7 @@ pub(crate) struct WriteTags {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HistoryIx(pub(crate) u32);
 
-/// The place of a request in a step of a flow.
+/// The position of a request in a step of a flow.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartOfStep {
     pub(crate) flow: FlowId,
@@ -298,7 +298,7 @@ pub(crate) fn stream_of_key(step: RngStream, nth: u16) -> RngStream {
     }
 }
 
-/// The place of a write in the change of its flow.
+/// The position of a write in the change of its flow.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartOfChange {
     pub(crate) change: ChangeNumber,

@@ -19,7 +19,7 @@ use crate::trace::{RequestTrace, StepKind};
 use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
-/// One RPC of a client, on its way to the answer. All else about its
+/// One RPC of a client, on its way to the response. All else about its
 /// request is in the [`RequestRecord`](crate::request_record::RequestRecord).
 #[derive(Clone, Copy, Debug)]
 
@@ -194,9 +194,9 @@ pub(crate) struct CheckedRead {
     /// How many reads it stands for.
     pub(crate) weight: u64,
     pub(crate) snapshot: Snapshot,
-    /// How the answer was obtained.
+    /// How the response was obtained.
     pub(crate) source: ResponseSource,
-    /// When the answer was received.
+    /// When the response was received.
     pub(crate) at: Time,
 }
 

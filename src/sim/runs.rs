@@ -99,7 +99,7 @@ fn complete(
     Ok(())
 }
 
-/// Finds the longest times without an answer in a sampled trial.
+/// Finds the longest outages in a sampled trial.
 fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
     let Some(sample) = &trial.sample else {
         return;
@@ -175,7 +175,7 @@ pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
     world.take_history()
 }
 
-/// A world that records all operations, and the flows that break.
+/// A world that records all operations, and the flows that fail.
 fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     let mut world = World::new(trial, Part::Everything);
     world.clients.recorder = Some(Recorder::for_everything(trial.case));
@@ -190,7 +190,7 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
     let mut world = World::for_key(&trial, question.namespace, question.key);
     let reader_count = question.from.len();
 
-    // The observers of the case have no influence on the answer.
+    // The observers of the case have no influence on the result.
     world.observers = Some(Box::new(Observers::idle(case)));
     world.observe(|observers, _| observers.ask(question));
 
@@ -249,7 +249,7 @@ pub fn trace_key_until(
 
 /// As [`trace_key_until`], but without the load of other keys: their reads are left out, and in a
 /// sample no request waits for servers, links or quotas. This takes a small part of the time of a
-/// trial, but may differ from what the key has met in that trial.
+/// trial, but may differ from what the key encountered in that trial.
 pub fn trace_key_alone(
     case: &Case,
     trial: u32,

@@ -31,7 +31,7 @@ impl Estimate {
     }
 
     /// The same value as a lower bound: the trials ended before they could show how much greater
-    /// the truth is. Its interval reaches from the value to infinity.
+    /// the true value is. Its interval reaches from the value to infinity.
     #[must_use]
     pub const fn into_lower_bound(self) -> Estimate {
         Estimate {
@@ -40,7 +40,7 @@ impl Estimate {
         }
     }
 
-    /// Whether the truth is only known to be at least the value.
+    /// Whether the true value is only known to be at least the value.
     pub fn is_lower_bound(&self) -> bool {
         self.interval == Some((self.value, f64::INFINITY))
     }

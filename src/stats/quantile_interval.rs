@@ -9,7 +9,7 @@ const WIDENINGS: [f64; 10] = [1.0, 1.2, 1.35, 1.5, 1.7, 2.0, 2.5, 4.0, 8.0, f64:
 
 /// Woodruff's interval of a quantile (Confidence intervals for medians and other position measures,
 /// JASA 47, 1952): the share of the values up to the quantile is known within a margin, and the
-/// quantiles at both ends of that margin enclose the truth.
+/// quantiles at both ends of that margin enclose the true value.
 ///
 /// Interim analyses need a higher confidence. The distribution is too large to keep for each
 /// estimate, so the ends for a few wider margins are kept instead.

@@ -34,7 +34,7 @@ pub struct TrialVariation {
     pub(crate) censored: Option<CensoredQuantile>,
 }
 
-/// How far the truth may lie from an estimate.
+/// How far the true value may lie from an estimate.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Margins {
     pub(crate) below: f64,
@@ -86,7 +86,7 @@ impl TrialVariation {
 
     /// The upper bound of a mean to which a few trials contribute most, such as those with a long
     /// stall. A run with too few of them has a low mean and also a low variance, so Student's
-    /// interval misses the truth.
+    /// interval misses the true value.
     ///
     /// This bound allows for one more such trial (Fay and Feuer, Confidence intervals for directly
     /// standardized rates: a method based on the gamma distribution, Statistics in Medicine 16,
@@ -174,7 +174,8 @@ impl TrialVariation {
         }
         if let Some(events) = self.expected_events {
             // The trials cannot show the variance of events that none of them had. The estimate is
-            // about the truth times a gamma variable with mean 1, but a share near 1 hardly varies.
+            // about the true value times a gamma variable with mean 1, but a share near 1 hardly
+            // varies.
             let shape = events / ((1.0 - share) * (1.0 - share));
             let (least, most) = gamma_range(shape, confidence);
             low = low.min(share / most);

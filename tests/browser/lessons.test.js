@@ -126,7 +126,7 @@ class Student extends Tab {
 
   async solveTask(lesson) {
     const { result, controls } = lesson;
-    assert.equal(await this.text("#task-status"), "With the settings of the story");
+    assert.equal(await this.text("#task-status"), "With the original settings");
     assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 

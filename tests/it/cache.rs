@@ -26,7 +26,7 @@ fn why_names_the_error() {
 
     let words: Vec<&str> = summary.split_whitespace().collect();
     assert!(
-        words.join(" ").contains("the store answered with an error"),
+        words.join(" ").contains("the store returned an error"),
         "{summary}"
     );
 }

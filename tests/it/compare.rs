@@ -61,7 +61,7 @@ fn identical_variants_have_no_difference() {
     ] {
         let ran = folder.edgelag(&format!("run {args} -v")).run().exits(0);
         let warning = if out == "twins" {
-            "warning: the variants `a` and `b` are equal\n"
+            "warning: the variants `a` and `b` are identical\n"
         } else {
             ""
         };
@@ -422,7 +422,7 @@ fn files_are_compared_at_their_common_locations() {
     assert_eq!(
         ran.stderr(),
         "note: all variants run with `seed` = 1, the value of `dynamo-quorum`; `small` has 7\n\
-         note: the variants are measured over different times: `dynamo-quorum` from 10 s to 130 \
+         note: the variants are measured over different periods: `dynamo-quorum` from 10 s to 130 \
          s, `small` from 2 s to 22 s\n"
     );
 

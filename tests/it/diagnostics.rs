@@ -73,7 +73,7 @@ error: `2` has no unit
 13 | cache.edge = { ttl = 2 }
    |                      ^ the value of `namespace.kv.cache.edge.ttl`
    |
-   = help: write "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
+   = help: use "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
 "#]],
     );
@@ -170,7 +170,7 @@ error: `isolated_writes` is 10000000001; the limit is 10000000000
    |
    = help: increase `trials` instead; each trial draws its own isolated writes
 
-error: isolated writes need reads directly from replicas, but this namespace has caches
+error: isolated writes need direct reads from replicas, but this namespace has caches
   --> s.toml:13:30
    |
 13 | visibility.isolated_writes = 10_000_000_001
@@ -230,7 +230,7 @@ error: `22` has no unit
 4 | duration = "22"
   |            ^^^^ the value of `duration`
   |
-  = help: write "22s", or a time with a unit, such as "250ms", "60s" or "1h30m"
+  = help: use "22s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
 error: unknown choice `quorm`
   --> s.toml:12:13
@@ -254,7 +254,7 @@ error: `20` has no unit
 17 | arrivals.poisson = "20"
    |                    ^^^^ the value of `client.users.arrivals.poisson`
    |
-   = help: write "20/s", or a rate with a unit, such as "400/s" or "12/h"
+   = help: use "20/s", or a rate with a unit, such as "400/s" or "12/h"
 
 "#]],
     );
@@ -328,7 +328,7 @@ error: `2` has no unit
 13 | cache.edge = { ttl = 2 }
    |                      ^ the value of `namespace.kv.cache.edge.ttl`
    |
-   = help: write "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
+   = help: use "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
 "#]],
     );
@@ -432,7 +432,7 @@ fn malformed_settings() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: a path has at most 40 keys
+error: a path can have at most 40 keys
  --> --set:1:1
   |
 1 | a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a...a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.b=1

@@ -166,7 +166,7 @@ fn pages_name_existing_tests() {
     assert!(missing.is_empty(), "\n{}", missing.join("\n"));
 }
 
-/// A figure in a sentence would go out of date unnoticed. Those in blocks are generated.
+/// A number in a sentence would go out of date unnoticed. Those in blocks are generated.
 #[test]
 fn the_sentences_of_the_readme_have_no_results() {
     let text = fs::read_to_string(root().join("README.md")).unwrap();

@@ -26,7 +26,7 @@ fn the_playground_as_a_file_needs_an_engine() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: the playground as a file needs --engine
+error: writing the playground to a file requires --engine
 
 "#]]);
 }

@@ -1,6 +1,6 @@
 //! The published results. On Linux on x86-64, the program must reproduce them exactly.
 //!
-//! `results/published/` has what people read: the answer, `summary.csv`, and the charts that the
+//! `results/published/` has what people read: the summary, `summary.csv`, and the charts that the
 //! docs show. `goldens/` beside this file has a fingerprint of every other file of each run.
 //!
 //! To move them, run `SNAPSHOTS=overwrite cargo test --test it goldens:: -- --include-ignored` and
@@ -78,7 +78,7 @@ fn fingerprint(text: &str) -> String {
     hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// JSON and Markdown have the published answer. A run prints one format, so each needs a run.
+/// JSON and Markdown have the published summary. A run prints one format, so each needs a run.
 #[track_caller]
 fn assert_formats_have_the_summary(scenario: &str) {
     let published = root().join(format!("results/published/{scenario}/summary.txt"));

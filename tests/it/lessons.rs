@@ -113,7 +113,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
         &[
             "committed at @",
             "from copy-2",
-            "version 7 at @, after the answers from copy-3",
+            "version 7 at @, after responses from copy-3",
             "copy-3 at @",
         ],
     ),
@@ -181,7 +181,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
         11,
         &[
             "committed at @",
-            "dropped messages of the write from FRA to SIN",
+            "dropped the write's messages from FRA to SIN",
             "SIN began at @",
         ],
     ),

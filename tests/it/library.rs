@@ -208,8 +208,11 @@ fn errors_quote_the_scenario() {
     let Error::Scenario(scenario_error) = &error else {
         panic!("{error}");
     };
-    let mistake = &scenario_error.mistakes[0];
-    let position = format!("{}:{}:{}", mistake.source, mistake.line, mistake.column);
+    let diagnostic = &scenario_error.diagnostics[0];
+    let position = format!(
+        "{}:{}:{}",
+        diagnostic.source, diagnostic.line, diagnostic.column
+    );
     assert!(error.to_string().contains(&position), "{position}: {error}");
     assert_text(
         error.to_string(),
@@ -220,7 +223,7 @@ error: `5` has no unit
 1 | warmup = 5
   |          ^ the value of `warmup`
   |
-  = help: write "5s", or a time with a unit, such as "250ms", "60s" or "1h30m"
+  = help: use "5s", or a time with a unit, such as "250ms", "60s" or "1h30m"
 
 "#]],
     );

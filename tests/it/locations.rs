@@ -162,7 +162,7 @@ fn locations_are_listed() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: no built-in location matches `atlantis`
-  = help: search for a part of a code, a city, a country (DE) or a continent (Europe)
+  = help: search by all or part of a code, city, country (DE) or continent (Europe)
 
 "#]]);
 }
@@ -218,7 +218,7 @@ fn traces_accept_cities() {
     );
 }
 
-/// In five of ten cities, operations take 62 ms or less, and in the others 118 ms or more. The
+/// In five of ten locations, operations take 62 ms or less, and in the others 118 ms or more. The
 /// means of the trials' medians were 103 ms for reads and 60 ms for writes.
 #[test]
 #[ignore = "slow"]
@@ -257,7 +257,7 @@ fn the_median_of_ten_cities_is_a_latency_of_one_of_them() {
 
     assert_eq!(medians.len(), 4);
     for (key, mut by_location) in medians {
-        // The latencies within one city differ by a few milliseconds of service time.
+        // The latencies within one location differ by a few milliseconds of service time.
         let overall = by_location.remove("*").unwrap();
         let is_of_a_location = by_location
             .values()

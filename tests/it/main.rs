@@ -48,7 +48,7 @@ mod lessons;
 mod library;
 /// Cities in scenarios and results.
 mod locations;
-/// Settings and commands that are refused if replicas merge writes.
+/// Settings and commands that are rejected if replicas merge writes.
 mod merging;
 /// Policies that a program defines.
 mod own_policy;
@@ -74,7 +74,7 @@ mod sizing;
 mod solve;
 /// Causes, stories and fixes of stale reads in replicated stores.
 mod stores;
-/// The answer with which a command begins.
+/// The summary that a command prints first.
 mod summaries;
 /// Sweeps: stored trials, shares and resuming.
 mod sweep;

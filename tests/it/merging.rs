@@ -1,4 +1,4 @@
-//! Settings and commands that are refused if replicas merge writes.
+//! Settings and commands that are rejected if replicas merge writes.
 
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
@@ -66,9 +66,9 @@ fn features_that_need_a_total_order_are_refused() {
         .prints_nothing();
     assert_eq!(
         refused.stderr(),
-        "error: a history needs a total order of the versions of a key, but the replicas of namespace \
-         `kv` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a clock for this \
-         namespace\n"
+        "error: a history needs totally ordered versions for each key, but the replicas of \
+         namespace `kv` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a \
+         clock for this namespace\n"
     );
     folder.edgelag("run s.toml --out out").run().exits(0);
 }

@@ -127,7 +127,7 @@ fn writes_wait_for_their_lag() {
     assert_eq!(stale_share(&results), 0.0);
 }
 
-/// The times and versions of all answers in the first trial.
+/// The times and versions of all responses in the first trial.
 fn fingerprint(text: &str, policy: &Arc<dyn ReplicationPolicy>, execution: Execution) -> u64 {
     let policies = CustomPolicies::from([("own".to_owned(), Arc::clone(policy))]);
     let no_files = |_: &str| Err(String::new());
@@ -193,7 +193,7 @@ fn the_command_knows_no_custom_policy() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: there is no policy "own"; a program adds its own with `Options::policy`
+error: unknown policy "own"; register custom policies with `Options::policy`
  --> own.toml:7:1
   |
 7 | replication.custom = "own"

@@ -171,7 +171,7 @@ fn a_recording_stops_at_the_memory_limit_of_its_scenario() {
     }
 }
 
-/// The answer of the native engine.
+/// The response of the native engine.
 pub(crate) fn ask(request: &Value) -> Value {
     let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")

@@ -1,4 +1,4 @@
-//! Judged histories of operations, and `edgelag probe`, which measures them at a store.
+//! Checked histories of operations, and `edgelag probe`, which measures them at a store.
 
 use snapbox::str;
 
@@ -213,7 +213,7 @@ error: a.toml already exists
     assert_text_like(
         probe_with_slow_puts(&folder, "b.csv").exits(0).stderr(),
         str![[r#"
-measuring for 300ms; Ctrl-C ends it earlier
+measuring for 300ms; press Ctrl-C to stop early
 created b.csv; edgelag-probe-[..] remains in the store
 warning: [..] of 30 writes sent: --put takes too long for --write-every
 
@@ -240,7 +240,7 @@ const GET: &str = "cat value";
 /// Two seconds, with some tens of commands.
 const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
-/// The operations of `probe.csv`, without unanswered reads. The checker reads judged exports, so
+/// The operations of `probe.csv`, without unanswered reads. The checker reads checked exports, so
 /// each row gets empty verdicts.
 fn probed_operations(folder: &Folder) -> Vec<Op> {
     let probed = folder.text("probe.csv");

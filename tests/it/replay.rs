@@ -43,11 +43,11 @@ error: `t.csv` has 6 rows that cannot be replayed
    |
    = help: t.csv:3: `soon` is not a time in s or a date such as 2026-01-31T12:00:00Z
    = help: t.csv:4: `peek` is not an operation; use read, write, update or delete, or names such as get, set, incr or del
-   = help: t.csv:5: `LHR` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:5: `LHR` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
    = help: t.csv:6: it has no key
    = help: t.csv:8: it has 4 fields, but the first line has 5
    = help: t.csv:9: `big` is not a size in bytes
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+   = help: fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)
 
 "#]],
     );

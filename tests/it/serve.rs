@@ -15,8 +15,8 @@ mod workerd;
 use indoc::indoc;
 use server::{MANUAL, Server, json};
 
-/// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for
-/// a minute.
+/// One replica, in Paris. A message between the locations takes 50 ms, and edge caches keep values
+/// for a minute.
 pub(crate) const SCENARIO: &str = r#"
 duration = "10min"
 network.rtt.constant = "100ms"
@@ -109,7 +109,7 @@ fn not_found_is_cached() {
     assert_eq!(server.get("NRT", "new").status_code, 200);
 }
 
-/// Simulated clients read all 100 keys in each city, one per second. They do not ask for keys
+/// Simulated clients read all 100 keys in each location, one per second. They do not ask for keys
 /// before these are put; otherwise half of the new keys would be "not found" in Tokyo.
 #[test]
 fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
@@ -121,7 +121,7 @@ fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
     }
 }
 
-/// The log judges each read by the definitions: `behind` counts the newer versions that had
+/// The log checks each read against the definitions: `behind` counts the newer versions that had
 /// committed when the read began, and `overdue` is the time since the first of them had. The two
 /// puts are 10 s apart, and the read 20 s later.
 #[test]

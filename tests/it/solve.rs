@@ -7,8 +7,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{Folder, Ran, interrupted};
 
-/// One key behind a TTL, with 2 reads/s and 0.1 writes/s. With a TTL of 4 s, 15.63% of reads are stale
-/// (closed form A1). Without delays, no value is stale for longer than the TTL.
+/// One key behind a TTL, with 2 reads/s and 0.1 writes/s. With a TTL of 4 s, 15.63% of reads are
+/// stale (closed form A1). Without delays, no value is stale for longer than the TTL.
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -216,7 +216,8 @@ fn a_search_resumes_with_the_same_results() {
     assert!(folder.results("whole") == folder.results("resumed"));
 }
 
-/// Each city has a region of its own, so only that placement has no read that leaves its city.
+/// Each location has a region of its own, so only that placement has no read that leaves its
+/// location.
 #[test]
 #[ignore = "slow"]
 fn the_placement_among_all_regions_of_a_provider_is_found() {

@@ -187,7 +187,7 @@ fn the_fix_for_a_wrong_clock_is_a_hybrid_one() {
     assert_eq!(fixes.json["reads"][0]["cause"], "wrong_clock");
     assert_says(
         &fixes.json["reads"][0].to_string(),
-        "a wrong clock had given it the later time stamp",
+        "a wrong clock had given it the later timestamp",
     );
     fixes.assert_best("hybrid clocks");
     assert!(fixes.remaining("hybrid clocks", "lost_writes") < 0.01);
@@ -238,9 +238,9 @@ fn the_fix_for_reads_of_the_past_is_the_present() {
     let fixes = Fixes::with_options(&text, "--trials 4");
     assert_says(
         &fixes.json["reads"][0].to_string(),
-        "Reads ask for the state of 10 s ago.",
+        "Reads ask for the state as of 10 s ago.",
     );
-    assert!(fixes.remaining("read the present", "stale_rate") == 0.0);
+    assert!(fixes.remaining("no historical reads", "stale_rate") == 0.0);
 }
 
 /// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
@@ -273,7 +273,7 @@ const OVERWRITING: &str = indoc! {"
     arrivals.poisson = '50/s'
 "};
 
-/// Every change has arrived 2 s after its commit. So a read that is overdue for longer has met an
+/// Every change has arrived 2 s after its commit. So a read that is overdue for longer has hit an
 /// overwritten value, and none does if versions are compared.
 #[test]
 fn an_older_change_that_overwrites_is_a_cause_of_its_own() {
@@ -385,7 +385,7 @@ fn promotion(replicas: &str) -> String {
 #[ignore = "slow"]
 fn the_story_of_a_write_that_a_promotion_loses() {
     let text = promotion("['p', 's', 't']");
-    let promoted = "The backup in s was promoted at 40.000 s, in place of the primary in p.";
+    let promoted = "The backup in s was promoted at 40.000 s, replacing the primary in p.";
 
     let at_p = said(&text, "why", "--at 89.876s --location p");
     assert_says(&at_p, "(write lost in a promotion)");
@@ -462,7 +462,7 @@ fn a_write_that_is_received_but_not_applied() {
 
     let story = fixes.json["reads"][0].to_string();
     assert_says(&story, "The replica in s received version");
-    assert_says(&story, "but applied it only at");
+    assert_says(&story, "but did not apply it until");
     assert_says(&story, "Reads go to a random backup.");
     assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
@@ -497,7 +497,7 @@ fn the_fix_for_a_split_brain_is_to_fence() {
     assert!(stories.any(|story| story.contains("The write was sent to the old primary in p")));
 }
 
-/// The rows of a history. Writes end with the answer to their client or with their commit.
+/// The rows of a history. Writes end with the response to their client or with their commit.
 fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
     write_history(

@@ -83,7 +83,7 @@ fn table_at<'t>(mut table: &'t mut Table, path: &[String]) -> &'t mut Table {
     table
 }
 
-/// The resolved case without places in the text; `None` if the scenario is invalid.
+/// The resolved case without source spans; `None` if the scenario is invalid.
 fn resolved(scenario: &Table) -> Option<String> {
     let loaded = try_load(&scenario.to_string(), "").ok()?;
     let text = format!("{:?}", loaded.cases);

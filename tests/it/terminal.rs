@@ -1,4 +1,4 @@
-//! The output for people and for CI services: the answer first, one table that fits a terminal,
+//! The output for people and for CI services: the summary first, one table that fits a terminal,
 //! JUnit, Markdown, JSON.
 
 mod formats;

@@ -57,12 +57,12 @@ fn names_from_tables_are_translated() {
         ("read errors (timeout)", "read.error_rate.timed_out"),
     ] {
         let said = refused(&format!("{name} < 5"));
-        assert!(said.contains(&format!("write it as `{metric}`")), "{said}");
+        assert!(said.contains(&format!("use `{metric}`")), "{said}");
         messages.add(name, said);
 
         // The suggested name needs no further translation.
         let said = refused(&format!("{metric} < x"));
-        assert!(!said.contains("write it as"), "{said}");
+        assert!(!said.contains("unknown metric"), "{said}");
     }
 
     messages.assert_eq(stored("thresholds/names_from_tables_are_translated"));
@@ -125,13 +125,13 @@ error: unknown label `loc`
     says(
         r#"latency{location="SIN"}.p90 < 1s"#,
         str![[r#"
-error: `latency` has no statistic `p90` for single locations
+error: `latency` has no statistic `p90` for individual locations
  --> s.toml:1:37
   |
 1 | require = ['latency{location="SIN"}.p90 < 1s']
   |                                     ^^^
   |
-  = help: available statistics for single locations: mean, p50, p95, p99, max
+  = help: available statistics for individual locations: mean, p50, p95, p99, max
 
 "#]],
     );
@@ -151,7 +151,7 @@ error: `stale_rate` is not reported for the operation `write`
     says(
         r#"recovery{location="SIN"}.p50 < 1s"#,
         str![[r#"
-error: `recovery` is reported only for all locations together
+error: `recovery` is reported only for all locations combined
  --> s.toml:1:31
   |
 1 | require = ['recovery{location="SIN"}.p50 < 1s']
@@ -174,7 +174,7 @@ error: `50` has no unit
 1 | require = ['latency.p99 < 50']
   |                           ^^
   |
-  = help: write 50s, or a time with a unit, such as 250ms, 60s or 1h30m
+  = help: use 50s, or a time with a unit, such as 250ms, 60s or 1h30m
 
 "#]],
     );
@@ -198,20 +198,20 @@ error: expected a comparison, found `=`
 1 | require = ['stale_rate = 0']
   |                        ^
   |
-  = help: a threshold compares with <, <=, >, >= or ==
+  = help: use <, <=, >, >= or ==
 
 "#]],
     );
     says(
         "stale_rate == 1%",
         str![[r#"
-error: `stale_rate` cannot be tested for exactly this value
+error: `stale_rate` cannot be tested for equality with this value
  --> s.toml:1:24
   |
 1 | require = ['stale_rate == 1%']
   |                        ^^
   |
-  = help: `==` works only with 0 (none was observed) and, for shares, with 100% (all were)
+  = help: `==` works only with 0 (none observed) and, for percentages, with 100% (all)
   = help: otherwise use <, <=, > or >=
 
 "#]],
@@ -219,13 +219,13 @@ error: `stale_rate` cannot be tested for exactly this value
     says(
         "stale_rate >= 0%",
         str![[r#"
-error: `stale_rate` is never below this value, so the threshold is always met
+error: `stale_rate` is never below this value, so the threshold always passes
  --> s.toml:1:27
   |
 1 | require = ['stale_rate >= 0%']
   |                           ^^
   |
-  = help: use `== 0` to require that none was observed, and `== 100%` for all
+  = help: use `== 0` to require none, or `== 100%` to require all
 
 "#]],
     );

@@ -238,7 +238,7 @@ fn a_slower_store_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "does not fit: reads in FRA, reads in SIN",
-        reason: "They take longer than predicted: check how long",
+        reason: "They take longer than predicted: check the store's",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         as_modeled(round_trip + 15.0, share)
@@ -264,7 +264,7 @@ fn another_unit_is_recognized() {
     let conclusion = Conclusion {
         exit_code: 1,
         verdict: "reads in FRA, reads in SIN",
-        reason: "Another unit?",
+        reason: "Wrong unit?",
     };
     conclusion.assert_follows_from(50_000, |round_trip, share| {
         1e3 * as_modeled(round_trip, share)
@@ -282,7 +282,8 @@ fn k6_requests(round_trip: f64) -> String {
     log
 }
 
-/// Other names of columns, places and units, one file for each place, and single requests of k6.
+/// Other names of columns, locations and units, one file for each location, and single requests of
+/// k6.
 #[test]
 #[ignore = "slow"]
 fn the_same_measurements_have_many_forms() {
@@ -326,7 +327,7 @@ fn the_same_measurements_have_many_forms() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: the scenario has no location `east`
-  = help: name one of its locations: --location 'east=LOCATION'
+  = help: map it to a scenario location: --location 'east=LOCATION'
 
 "#]]);
 }
@@ -435,7 +436,7 @@ fn the_clients_of_a_probe_need_locations() {
     let ran = with_probe().edgelag("validate s.toml probe.csv").run();
     ran.exits(2).stderr_eq(str![[r#"
 error: the scenario has no location `writer`
-  = help: name one of its locations: --location 'writer=LOCATION'
+  = help: map it to a scenario location: --location 'writer=LOCATION'
 
 "#]]);
 }
@@ -534,7 +535,7 @@ fn a_simulation_can_be_nearer_than_the_store() {
             .exits(1)
             .sentences();
         assert!(
-            output.contains("answers these reads from a nearby cache or replica"),
+            output.contains("serves these reads from a nearby cache or replica"),
             "{output}"
         );
     }

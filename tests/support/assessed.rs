@@ -25,7 +25,7 @@ pub fn check(threshold: &str, text: &str) -> Check {
     assess(&[threshold], text).checks.remove(0)
 }
 
-/// The first check about this figure.
+/// The first check about this metric.
 #[track_caller]
 pub fn check_of(assessment: &Assessment, metric: Metric) -> &Check {
     let mut checks = assessment.checks.iter();

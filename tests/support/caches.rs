@@ -32,7 +32,7 @@ pub const WRITES: f64 = 0.2;
 /// Seconds between batches of purges in [`batched`].
 pub const PERIOD: f64 = 10.0;
 
-/// Readers, writers, cache and store are in one place. The TTL never ends.
+/// Readers, writers, cache and store are in one location. The TTL never ends.
 pub fn batched(keys: u32, purge: &str) -> String {
     let reads = READS * f64::from(keys);
     let writes = WRITES * f64::from(keys);

@@ -17,7 +17,7 @@ pub struct Row {
     pub overdue: Option<u64>,
 }
 
-/// The rows of an export with the columns of judged reads.
+/// The rows of an export with the columns of checked reads.
 pub fn parse(bytes: &[u8]) -> Vec<Row> {
     let mut rows = Vec::new();
     for record in csv::Reader::from_reader(bytes).records() {

@@ -120,7 +120,7 @@ pub fn violated(ops: &[Op]) -> Vec<BTreeSet<String>> {
     (0..ops.len()).map(|at| sessions.broken_by(at)).collect()
 }
 
-/// A history, with the places of its operations by client and of its writes by key and version.
+/// A history, with the positions of its operations by client and of its writes by key and version.
 struct Sessions<'h> {
     ops: &'h [Op],
     by_client: BTreeMap<&'h str, Vec<usize>>,

@@ -384,7 +384,7 @@ pub fn count_stale(tally: &NamespaceTally) -> (u64, u64) {
     (read.reads + update.reads, read.stale + update.stale)
 }
 
-/// Number of judged reads.
+/// Number of checked reads.
 pub fn reads(tally: &NamespaceTally) -> u64 {
     tally.all.op(OpKind::Read).checked.reads
 }

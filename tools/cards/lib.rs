@@ -1,4 +1,4 @@
-//! The card of a preset: its results beside the figures that were published for the real system.
+//! The card of a preset: its results beside the values that were published for the real system.
 
 mod published;
 
@@ -19,18 +19,18 @@ use edgelag_stats::Estimate;
 
 use published::{PublishedFigure, PublishedFigures, published_for};
 
-/// The folder with one scenario for each preset: the workload that its published figures are for.
+/// The folder with one scenario for each preset: the workload that its published values are for.
 const WORKLOADS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
 
 /// The width of a card, in columns.
 const WIDTH: u16 = 80;
-/// Larger relative deviations from a published figure are marked.
+/// Larger relative deviations from a published value are marked.
 const MAX_DEVIATION: f64 = 0.2;
 
 /// Runs a preset and returns its card, which ends with an empty line.
 ///
 /// # Errors
-/// A figure or a workload in `cards.toml` does not fit the preset.
+/// A value or a workload in `cards.toml` does not fit the preset.
 pub fn card(preset: &Preset) -> Result<String, CliError> {
     let published = published_for(preset.name);
     let mut card = format!("{}: {}\n", preset.name, preset.about);
@@ -53,7 +53,7 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
     Ok(wrap(&card, usize::from(WIDTH)))
 }
 
-/// How many figures agree by construction, and how many test the preset. `None` without figures.
+/// How many values agree by construction, and how many test the preset. `None` without values.
 fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
     let total = published.all().count();
     if total == 0 {
@@ -62,7 +62,7 @@ fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
 
     let fitted = published.all().filter(|figure| figure.fitted).count();
     let mut text = format!(
-        "CaseMetrics that test the preset: {} of {total}.",
+        "Values that test the preset: {} of {total}.",
         total - fitted
     );
     if fitted > 0 {
@@ -71,7 +71,7 @@ fn count_of_fitted(published: &PublishedFigures) -> Option<String> {
     Some(text)
 }
 
-/// The table of the figures of one workload, with its notes.
+/// The table of the values of one workload, with its notes.
 fn comparison(
     preset: &Preset,
     settings: &[String],
@@ -84,7 +84,7 @@ fn comparison(
     Ok(table(figures, &measured))
 }
 
-/// Measures published figures of the same region in one run. The results are in their order.
+/// Measures published values of the same region in one run. The results are in their order.
 fn measure(
     preset: &Preset,
     settings: &[String],

@@ -1,25 +1,25 @@
-//! The published figures in `cards.toml`.
+//! The published values in `cards.toml`.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The published figures of a preset.
+/// The published values of a preset.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigures {
-    /// The figures; may be empty.
+    /// The values; may be empty.
     #[serde(default)]
     pub(crate) figures: Vec<PublishedFigure>,
-    /// Why there is no figure; empty if there is one.
+    /// Why there is no value; empty if there is one.
     #[serde(default)]
     pub(crate) reason: String,
-    /// Figures that were measured under other workloads than that of the preset.
+    /// Values that were measured under other workloads than that of the preset.
     #[serde(default)]
     pub(crate) workloads: Vec<CardWorkload>,
 }
 
-/// Another workload for a preset, with the figures that were published for it.
+/// Another workload for a preset, with the values that were published for it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CardWorkload {
@@ -53,7 +53,7 @@ pub(crate) struct PublishedFigure {
 }
 
 impl PublishedFigures {
-    /// The figures of all workloads.
+    /// The values of all workloads.
     pub(crate) fn all(&self) -> impl Iterator<Item = &PublishedFigure> {
         let of_workloads = self.workloads.iter().flat_map(|workload| &workload.figures);
         self.figures.iter().chain(of_workloads)
@@ -80,7 +80,7 @@ impl PublishedFigure {
     }
 }
 
-/// The figures of a preset; none if `cards.toml` does not name it.
+/// The values of a preset; none if `cards.toml` does not name it.
 pub(crate) fn published_for(preset: &str) -> PublishedFigures {
     let mut all: BTreeMap<String, PublishedFigures> =
         toml::from_str(include_str!("cards.toml")).expect("the cards are valid TOML");

@@ -1,4 +1,4 @@
-//! Generates thresholds with any figure or metric, statistic and bound. Most of them can hold.
+//! Generates thresholds with any metric, statistic and bound. Most of them can hold.
 
 use rand::RngExt;
 

@@ -121,9 +121,7 @@ impl Percentiles {
         let middle_score = f64::midpoint(low_score, high_score);
         self.curve.insert(middle, (middle_score, low_value));
         if mean < self.mean() {
-            return Err(Problem::new(
-                "the mean is less than these percentiles allow",
-            ));
+            return Err(Problem::new("the mean is too low for these percentiles"));
         }
 
         self.curve[middle] = (middle_score, high_value);
@@ -245,7 +243,7 @@ fn check(given: &[Quantile]) -> Result<(), Problem> {
     let is_increasing = given.is_sorted_by(|a, b| a.share < b.share && a.value <= b.value);
     if lowest.value <= 0.0 || !is_increasing {
         return Err(Problem::new(
-            "percentiles must be greater than 0, and a higher one cannot be less",
+            "percentiles must be greater than 0 and must not decrease",
         ));
     }
     Ok(())

@@ -372,7 +372,7 @@ impl Ends {
 
 /// The random part of a distribution.
 ///
-/// A scenario may give 0 as a median, mean, scale or minimum. `rand_distr` refuses that, so the
+/// A scenario may give 0 as a median, mean, scale or minimum. `rand_distr` rejects that, so the
 /// constructors below return the constant 0 instead.
 #[derive(Clone, Debug)]
 enum Family {
@@ -433,7 +433,7 @@ impl Family {
     fn lognormal(median: f64, sigma: f64) -> Result<Family, Problem> {
         if !(0.0..=10.0).contains(&sigma) {
             return Err(Problem::new(format!(
-                "`sigma` is {sigma}; it must lie between 0 and 10"
+                "`sigma` is {sigma}; it must be between 0 and 10"
             )));
         }
         if median == 0.0 {
@@ -518,7 +518,7 @@ impl Family {
 fn check_positive(name: &str, value: f64) -> Result<(), Problem> {
     if !(1e-6..=1e6).contains(&value) {
         return Err(Problem::new(format!(
-            "`{name}` is {value}; it must lie between 0.000001 and 1,000,000"
+            "`{name}` is {value}; it must be between 0.000001 and 1,000,000"
         )));
     }
     Ok(())

@@ -14,7 +14,7 @@ use super::sampler::Dist;
 use crate::{Probability, Problem, Quantity};
 
 /// A distribution of times or sizes. Each message, request or value draws its own sample.
-/// Percentiles can replace it: `{ p50 = …, p99 = … }`, with `mean` if it is known.
+/// You can specify percentiles instead: `{ p50 = …, p99 = … }`, with `mean` if it is known.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[serde(bound(deserialize = "Q: Quantity + Deserialize<'de>"))]
@@ -173,8 +173,8 @@ where
     let mut mean = None;
     while let Some(name) = map.next_key::<String>()? {
         let Some(key) = PercentileKey::parse(&name) else {
-            let problem = Problem::new(format!("`{name}` is no percentile"))
-                .help("write `p50`, `\"p99.9\"` or `mean`");
+            let problem = Problem::new(format!("`{name}` is not a percentile"))
+                .help("use `p50`, `\"p99.9\"` or `mean`");
             return Err(A::Error::custom(problem));
         };
 

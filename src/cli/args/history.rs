@@ -54,7 +54,7 @@ pub struct TrialArgs {
 /// Meaning of the end of a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum WriteEndArg {
-    /// The client receives the answer
+    /// The client receives the response
     Return,
     /// The write commits
     Commit,

@@ -52,7 +52,7 @@ pub enum Command {
     ///
     /// If flows fail, explains a typical failed flow instead, unless an option selects reads.
     ///
-    /// Then compares possible fixes, and solves their TTLs and waits for the threshold that fails.
+    /// Then compares possible fixes, tuning their TTLs and delays to pass the failing threshold.
     Why(WhyArgs),
     /// Merge shards or saved trials, or rebuild the HTML report
     ///

@@ -18,7 +18,7 @@ Exit codes:
   0    success: a case passes (of several files without an objective, each one)
   1    no case passes, or none is allowed by its system
   2    an error in the arguments or the scenario
-  3    inconclusive: the interval of a threshold contains its limit
+  3    inconclusive: a confidence interval contains a threshold's limit
   4    an I/O error
   101  a bug in edgelag
   130  interrupted (143: terminated, 129: hangup); rerun the command to resume";

@@ -109,7 +109,7 @@ pub(crate) struct CasesArgs {
     /// Like --minimize, but for the highest value: ttl, traffic, hit_ratio
     #[arg(long, alias = "maximise", value_name = "NAME")]
     maximize: Option<String>,
-    /// Metrics for the summary to lead with: hit_ratio,read.p99
+    /// Metrics to show first in the summary: hit_ratio,read.p99
     #[arg(long, value_name = "METRIC,...")]
     show: Vec<String>,
     /// Simulated time of each trial: 10min [default: from the scenario's time scales]

@@ -44,9 +44,9 @@ pub(crate) struct ShardArg {
 pub(crate) enum ShardError {
     #[error("expected I/N with I from 1 to N, e.g. 3/20, or auto/N")]
     Malformed,
-    #[error("this is no task of a job array: none of {} is set", index_variables())]
+    #[error("not running in a job array: none of {} is set", index_variables())]
     NoJobArray,
-    #[error("the scheduler does not give the number of tasks; add it, e.g. auto/20")]
+    #[error("the scheduler does not report the task count; add it, e.g. auto/20")]
     UnknownCount,
     /// The index and the count are the texts that were given; either may be no number.
     #[error("{variable} is {index:?}; expected a number from 0 to the number of shards, {count:?}")]

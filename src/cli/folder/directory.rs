@@ -114,7 +114,7 @@ impl Directory {
         }
     }
 
-    /// Refuses an entry that exists and is no regular file, before anything opens it.
+    /// Rejects an existing entry that is not a regular file, before anything opens it.
     fn check_kind(&self, name: &str) -> Result<()> {
         let Some(kind) = self.kind(name)? else {
             return Ok(());

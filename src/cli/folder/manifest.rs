@@ -28,7 +28,7 @@ pub(crate) enum ManifestError {
     #[error("{MANIFEST}: {0}")]
     Malformed(serde_json::Error),
     /// Another program has written the file.
-    #[error("{MANIFEST}: the version of edgelag is missing")]
+    #[error("{MANIFEST}: the edgelag version is missing")]
     Foreign,
     #[error(transparent)]
     Io(io::Error),
@@ -64,7 +64,7 @@ impl ManifestError {
 /// The error for a path that was given as a results folder.
 pub(crate) fn not_results_folder(path: &Path, reason: impl Display, help: &str) -> CliError {
     CliError::user(format!(
-        "{} is not a results folder of edgelag: {reason}",
+        "{} is not an edgelag results folder: {reason}",
         display_path(path)
     ))
     .with_help(help)

@@ -96,12 +96,11 @@ impl ResultsFolder {
             && folder.has_foreign_files().map_err(open_error)?
         {
             return Err(CliError::user(format!(
-                "{} contains files that are not results of edgelag",
+                "{} contains files that are not edgelag results",
                 display_path(path)
             ))
             .with_help(
-                "choose another folder with --out, or replace files of the same names there \
-                 with --force",
+                "choose another folder with --out, or overwrite conflicting files with --force",
             ));
         }
 

@@ -10,7 +10,8 @@ use super::permission::{ForeignFiles, Origin, check_replaceable};
 use crate::failure::CliError;
 use crate::output::display_path;
 
-/// A path to which the command may write. Claim it before the work, so that a refusal costs no time.
+/// A path to which the command may write. Claim it before the work, so that a rejection costs no
+/// time.
 #[derive(Debug)]
 pub struct OutputFile {
     path: PathBuf,
@@ -23,7 +24,8 @@ enum Target {
     Nothing,
     /// A regular file, or a broken link.
     File,
-    /// A pipe, a device, or the file behind standard output or error. It is written to, not replaced.
+    /// A pipe, a device, or the file behind standard output or error. It is written to, not
+    /// replaced.
     Stream,
 }
 
@@ -128,8 +130,8 @@ impl OutputFile {
     }
 }
 
-/// Shortens `missing/../file` to `file`. Otherwise the path would lead to an existing file only after
-/// the check, when the missing folder is created.
+/// Shortens `missing/../file` to `file`. Otherwise the path would lead to an existing file only
+/// after the check, when the missing folder is created.
 fn without_detours(path: &Path) -> PathBuf {
     if !path.components().any(|part| part == Component::ParentDir) {
         return path.to_owned();

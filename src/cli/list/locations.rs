@@ -25,7 +25,7 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
         None => search(&wanted),
     };
     if found.is_empty() {
-        let help = "search for a part of a code, a city, a country (DE) or a continent (Europe)";
+        let help = "search by all or part of a code, city, country (DE) or continent (Europe)";
         return Err(CliError::user(format!(
             "no built-in location matches `{}`",
             wanted.escape_debug()

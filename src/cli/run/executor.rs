@@ -19,7 +19,7 @@ use crate::failure::CliError;
 /// Starts a request: the record separator of ASCII.
 const REQUEST: char = '\x1e';
 
-/// A line with the length of an answer is never longer, in bytes.
+/// The maximum size of a response's length line, in bytes.
 const MAX_LINE_BYTES: u64 = 32;
 
 /// Writes to the caller at once.

@@ -236,12 +236,12 @@ fn why_not_same_run(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
 
     if a.version != b.version {
         Some(format!(
-            "they were written by versions {} and {} of edgelag",
+            "they were written by edgelag versions {} and {}",
             a.version, b.version
         ))
     } else if shard_count(a) != shard_count(b) {
         Some(format!(
-            "one is of {} shards, the other of {}",
+            "one run has {} shards, the other {}",
             shard_count(a),
             shard_count(b)
         ))

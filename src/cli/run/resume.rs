@@ -102,25 +102,25 @@ fn recover_from_swap(folder: &Directory) -> io::Result<()> {
 /// Why saved trials are of no use for the requested run; `None` if they are.
 fn difference(saved: &JournalHeader, requested: &JournalHeader) -> Option<String> {
     if saved.version != requested.version {
-        return Some(format!("of version {} of edgelag", escape(&saved.version)));
+        return Some(format!("from edgelag {}", escape(&saved.version)));
     }
     // The only shard of a run has all its trials.
     let part = |header: &JournalHeader| header.shard.filter(|shard| shard.count > 1);
     if part(saved) != part(requested) {
         return Some(match saved.shard {
-            Some(Shard { number, count }) => format!("of shard {number} of {count}"),
-            None => "of a run without shards".to_owned(),
+            Some(Shard { number, count }) => format!("from shard {number} of {count}"),
+            None => "from an unsharded run".to_owned(),
         });
     }
     if saved.cases != requested.cases {
-        return Some("of another scenario, seed or settings".to_owned());
+        return Some("from a different scenario, seed or settings".to_owned());
     }
     None
 }
 
 fn set_aside_note(journal: &Journal, difference: &str) -> String {
     format!(
-        "note: an interrupted run has left {} {difference}\n  = note: {} keeps them for `{}`, \
+        "note: an interrupted run left {} {difference}\n  = note: {} keeps them for `{}`, \
          until others are set aside",
         pluralize(journal.trial_count(), "trial"),
         display_path(&journal.folder().join(EARLIER_JOURNAL)),

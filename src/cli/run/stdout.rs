@@ -11,11 +11,11 @@ use crate::args::{OutputArgs, ResultFormat};
 use crate::failure::{CliError, FAILED, INCONCLUSIVE};
 use crate::output::{display_path, print_document, print_json, print_message};
 
-/// The answer of a run in the requested format.
+/// The run summary in the requested format.
 pub(crate) struct Printout {
     format: ResultFormat,
     text: String,
-    /// Whether the thresholds can be met; `None` without thresholds.
+    /// Whether any case passes the thresholds; `None` without thresholds.
     outcome: Option<Status>,
     is_partial: bool,
 }
@@ -53,7 +53,7 @@ impl Printout {
         }
     }
 
-    /// Prints the answer, and returns the exit code that goes with it.
+    /// Prints the summary, and returns the exit code that goes with it.
     pub(crate) fn print(&self) -> Result<ExitCode, CliError> {
         if self.format == ResultFormat::Junit && self.outcome.is_none() && !self.is_partial {
             print_message(

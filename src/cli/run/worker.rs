@@ -29,7 +29,7 @@ pub(crate) fn worker(args: &ExecutionArgs) -> Result<ExitCode, CliError> {
         .map_err(|error| CliError::io("reading standard input", &error))?;
     let Some(task) = Task::parse(&input) else {
         return Err(CliError::user(
-            "standard input is not a task of this version of edgelag",
+            "standard input is not a task for this version of edgelag",
         ));
     };
 

@@ -44,7 +44,7 @@ impl<'a> ResultsWriter<'a> {
         })
     }
 
-    /// Computes the results of the trials, writes their files and prints the answer. Returns its
+    /// Computes the results of the trials, writes their files and prints the summary. Returns its
     /// exit code.
     ///
     /// A signal before the first file is written calls `on_signal` and ends the program.

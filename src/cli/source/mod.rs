@@ -35,7 +35,7 @@ pub struct Loaded {
 }
 
 impl Loaded {
-    /// Prints the notes of the scenario, and the warnings that an answer would not repeat.
+    /// Prints the notes of the scenario, and the warnings that a summary would not repeat.
     fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
         let warnings = scenario.warnings_besides_summary();
         for warning in &warnings {
@@ -54,7 +54,7 @@ impl Loaded {
         }
     }
 
-    /// Prints the other warnings, for commands that give no answer.
+    /// Prints the other warnings, for commands that print no summary.
     pub(crate) fn with_remaining_warnings(self) -> Loaded {
         for warning in self.scenario.warnings() {
             if !self.warnings.contains(&warning) {

@@ -207,7 +207,7 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
     if names_preset {
         let name = path.display();
         return failure.with_help(format!(
-            "for an example on this preset, write preset:{name}"
+            "for an example with this preset, use preset:{name}"
         ));
     }
     failure

@@ -1,4 +1,4 @@
-//! Breaks lines of text for people, so that lists, tables and numbers stay readable.
+//! Wraps lines of text for people, so that lists, tables and numbers stay readable.
 
 use itertools::Itertools;
 use textwrap::core::{Word, display_width};
@@ -20,7 +20,7 @@ const UNITS: [&str; 15] = [
     "s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±",
 ];
 
-/// Breaks lines that are too wide at their spaces. Longer words, such as paths, stay whole.
+/// Wraps lines that are too wide at their spaces. Longer words, such as paths, stay whole.
 pub fn wrap(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_line(line, width))

@@ -1,4 +1,4 @@
-//! The width of the terminal, and the only place that breaks lines to fit it.
+//! The width of the terminal, and the only place that wraps lines to fit it.
 
 mod lines;
 mod scenario_lines;

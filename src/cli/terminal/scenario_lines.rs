@@ -1,4 +1,4 @@
-//! Breaks the lines of a scenario so that they fit a terminal. The text remains the same scenario.
+//! Wraps the lines of a scenario so that they fit a terminal. The text remains the same scenario.
 
 use itertools::Itertools;
 use textwrap::core::display_width;
@@ -12,7 +12,7 @@ const ITEM_SEPARATOR: &str = ", ";
 /// The space between a value and its comment.
 const COMMENT_GAP: &str = "  ";
 
-/// Breaks comments and lists that are too wide. Tables and strings stay whole.
+/// Wraps comments and lists that are too wide. Tables and strings stay whole.
 pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_toml_line(line, width))
@@ -130,12 +130,12 @@ mod tests {
             assert_eq!(parse(&wrapped), parse(preset.text), "{}", preset.name);
             for line in wrapped.lines().filter(|line| display_width(line) > 80) {
                 let is_comment = line.starts_with('#');
-                let cannot_fail = if is_comment {
+                let cannot_wrap = if is_comment {
                     line.contains('/')
                 } else {
                     line.contains(['{', '"'])
                 };
-                assert!(cannot_fail, "{}: {line}", preset.name);
+                assert!(cannot_wrap, "{}: {line}", preset.name);
             }
         }
     }

@@ -55,7 +55,7 @@ impl Destination {
             .is_some_and(|manifest| !matches_scenario(manifest, subject));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
-                "{} contains results of another scenario or of other settings",
+                "{} contains results from a different scenario or settings",
                 display_path(&path)
             ))
             .with_help(format!(

@@ -17,12 +17,12 @@ use crate::trials::CaseTrials;
 pub struct Assessment {
     /// The label of the case; empty if there is only one.
     pub case: String,
-    /// The number of trials behind the figures.
+    /// The number of trials behind the metrics.
     pub trials: u32,
     /// One check for each threshold, in the order of [`Case::thresholds`].
     pub checks: Vec<Check>,
-    /// The value of the objective, if the case has one. Of several namespaces or cities, it is the
-    /// worst in the sense of the objective.
+    /// The value of the objective, if the case has one. Of several namespaces or locations, it is
+    /// the worst in the sense of the objective.
     pub objective: Option<Result<MetricValue, Missing>>,
     /// The objective of the case, which `objective` is the value of.
     pub objective_definition: Option<Objective>,
@@ -44,7 +44,7 @@ impl Assessment {
         Assessment::from_metrics(outcome, &CaseMetrics::new(case, &summary))
     }
 
-    /// As [`Assessment::new`], given the figures of the trials.
+    /// As [`Assessment::new`], given the metrics of the trials.
     pub(super) fn from_metrics(outcome: &CaseTrials, metrics: &CaseMetrics) -> Assessment {
         let case = outcome.case;
         let checks = case
@@ -72,7 +72,7 @@ impl Assessment {
         }
     }
 
-    /// The worst status of all checks. A case that is ruled out misses, whatever its figures are; a
+    /// The worst status of all checks. A case that is ruled out fails, whatever its metrics are; a
     /// case without thresholds meets them.
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
@@ -91,7 +91,7 @@ impl Assessment {
         }
     }
 
-    /// Why one of its checks is undecided, or misses whatever its value is, as `thresholds.csv`
+    /// Why one of its checks is inconclusive, or fails regardless of its value, as `thresholds.csv`
     /// names it.
     pub fn reason_of(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {

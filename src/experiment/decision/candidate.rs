@@ -221,7 +221,7 @@ impl<'a> CaseResults<'a> {
         }
     }
 
-    /// The cause that the most operations or flows of a figure fail for.
+    /// The cause that the most operations or flows of a metric fail for.
     fn cause_of_failures(&self, metric: Metric, scopes: &[Scope]) -> Option<Stat> {
         let whole = metric.main_measure();
         if whole.stat.is_cause() {

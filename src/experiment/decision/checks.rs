@@ -27,7 +27,7 @@ edgelag_base::named! {
     }
 }
 
-/// Why a threshold is undecided.
+/// Why a threshold is inconclusive.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Doubt {
     /// The confidence interval contains the limit, or there is none.
@@ -35,7 +35,7 @@ pub enum Doubt {
     /// The threshold limits a maximum or demands zero. Nothing observed violates it, but the
     /// scenario does not guarantee it.
     NotGuaranteed,
-    /// The case has no such figure, or none that could have missed the threshold.
+    /// The case has no such metric, or none that could have failed the threshold.
     NoValue(Missing),
 }
 
@@ -53,14 +53,14 @@ impl Doubt {
 /// How one case does against one threshold.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the figure that it applies to. If the threshold names no period, this has the
+    /// The limit, and the metric that it applies to. If the threshold names no period, this has the
     /// one with the worst status.
     pub threshold: Threshold,
-    /// The figure. Of several namespaces or cities, it is that of the worst status.
+    /// The metric. Of several namespaces or locations, it is that of the worst status.
     pub value: Result<MetricValue, Missing>,
     /// Whether the value meets the threshold.
     pub status: Status,
-    /// The reason if the threshold is undecided; otherwise `None`.
+    /// The reason if the threshold is inconclusive; otherwise `None`.
     pub doubt: Option<Doubt>,
     /// How much of the limit the value uses: 1 at the limit, more beyond it. Infinite without a
     /// value.
@@ -85,8 +85,8 @@ impl Check {
         worst
     }
 
-    /// Checks the threshold in each namespace, city and incident that it selects, and returns the
-    /// worst result.
+    /// Checks the threshold in each namespace, location and incident that it selects, and returns
+    /// the worst result.
     fn in_period(threshold: &Threshold, metrics: &CaseMetrics) -> Check {
         let mut parts = metrics.parts(&threshold.selection);
         if threshold.selection.metric.is_maximum() && !threshold.operator.sets_minimum() {

@@ -11,7 +11,7 @@ use super::difference::are_different;
 use super::metrics::MetricValue;
 use super::search::{Solution, Solutions, SolvedValue};
 
-/// What a run answers, as data. Its numbers of cases are positions in `candidates`.
+/// The conclusion of a run, as data. Its numbers of cases are positions in `candidates`.
 #[derive(Clone, Debug)]
 pub struct Decision<'a> {
     /// The cases that have results, in the order of the scenario.

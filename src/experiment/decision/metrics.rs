@@ -1,4 +1,4 @@
-//! The figures of a case, computed from the rows of its summary.
+//! The metrics of a case, computed from the rows of its summary.
 
 use std::borrow::Cow;
 
@@ -23,51 +23,51 @@ const NOTABLE_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct MetricValue {
-    /// The value in the unit of the figure, with its interval. That of a maximum reaches up to a
+    /// The value in the metric's unit, with its interval. That of a maximum reaches up to a
     /// derived bound, if there is one.
     pub estimate: Estimate,
     /// The deviations of the trials from the value.
     pub variation: TrialVariation,
-    /// Whether the truth may lie far above the value, which is then shown as a lower bound.
+    /// Whether the true value may lie far above this one, which is then shown as a lower bound.
     pub is_at_least: bool,
     /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
     pub is_guaranteed: bool,
     /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over
     /// all namespaces.
     pub namespace: Option<String>,
-    /// For a figure of flows, the client that has this value.
+    /// For a flow metric, the client that has this value.
     pub flow: Option<String>,
-    /// The code of the city or site that has this value; `None` for all together.
+    /// The code of the location that has this value; `None` for all together.
     pub location: Option<String>,
     /// The time that the value covers; `None` for the whole run.
     pub phase: Option<Phase>,
 }
 
-/// Why a case has no value for a figure.
+/// Why a case has no value for a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Missing {
-    /// The case lacks what the figure describes: servers, caches, such operations, an incident.
+    /// The case lacks what the metric describes: servers, caches, such operations, an incident.
     NotSimulated,
     /// A namespace has no price.
     NoPrice,
     /// The run could not have shown a bad value.
     Untested(Lack),
-    /// The figure describes answered operations or unbroken flows, and there were none.
+    /// The metric describes successful operations or flows, and there were none.
     NoResponses,
 }
 
-/// What a run lacks to put a figure to the test.
+/// What a run lacks to test a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lack {
     /// Nothing was written, so nothing could be stale.
     Writes,
     /// Nothing was read, so caches held no old values.
     Reads,
-    /// A flow requires versions, but none of the changes that could break it was measured.
+    /// A flow requires versions, but none of the changes that could make it fail was measured.
     Changes,
     /// Neither the workload nor a fault provokes a violation of the guarantee.
     Provocation,
-    /// None of the operations that the figure describes was measured during a fault or a peak.
+    /// None of the operations that the metric describes was measured during a fault or a peak.
     Incident,
     /// The threshold must hold during incidents, but it has values only for the whole run.
     Phases,
@@ -86,7 +86,7 @@ impl Missing {
         }
     }
 
-    /// Whether a namespace that lacks a figure for this reason leaves it to the others, as one that
+    /// Whether a namespace that lacks a metric for this reason leaves it to the others, as one that
     /// is only read does with staleness.
     pub(super) fn is_inapplicable(self) -> bool {
         matches!(
@@ -97,7 +97,7 @@ impl Missing {
     }
 }
 
-/// The value of a figure in one namespace, city and phase, or why there is none.
+/// The value of a metric in one namespace, location and phase, or why there is none.
 pub(super) type MetricPart = Result<MetricValue, Missing>;
 
 impl MetricValue {
@@ -138,7 +138,7 @@ impl MetricValue {
         narrowed(subject, self.location.as_deref(), self.phase.as_ref())
     }
 
-    /// Whether nothing limits how far above the value the truth lies.
+    /// Whether nothing limits how far above the estimate the true value lies.
     pub fn is_unbounded(&self) -> bool {
         self.range().1 == f64::INFINITY
     }
@@ -194,7 +194,7 @@ impl MetricValue {
         let mut worst = values.into_iter().rev().max_by(by_cost)?;
         worst.is_guaranteed = are_guaranteed;
 
-        // A lower bound may in truth exceed all other values.
+        // A lower bound may actually exceed all other values.
         let higher_is_worse = cost(1.0) > cost(0.0);
         match ceiling {
             Some(ceiling) if higher_is_worse && ceiling > worst.range().1 => {
@@ -205,7 +205,7 @@ impl MetricValue {
     }
 }
 
-/// The figures of one case. This is only a view: each request reads the summary.
+/// The metrics of one case. This is only a view: each request reads the summary.
 #[derive(Clone, Copy, Debug)]
 pub struct CaseMetrics<'a> {
     case: &'a Case,
@@ -235,7 +235,7 @@ impl CaseIncidents {
 }
 
 impl<'a> CaseMetrics<'a> {
-    /// The figures of `case`, whose estimates are in `summary`.
+    /// The metrics of `case`, whose estimates are in `summary`.
     pub fn new(case: &'a Case, summary: &'a CaseSummary) -> CaseMetrics<'a> {
         CaseMetrics {
             case,
@@ -250,15 +250,15 @@ impl<'a> CaseMetrics<'a> {
         self.case
     }
 
-    /// One figure. Of several namespaces, flows, cities or incidents, it is the worst value.
+    /// One metric. Of several namespaces, flows, locations or incidents, it is the worst value.
     ///
     /// # Errors
-    /// No selected namespace or city has a value, or the worst one may lack it.
+    /// No selected namespace or location has a value, or the worst one may lack it.
     pub fn get(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
         let selection = selection.into();
         let mut parts = self.parts(&selection);
 
-        // An untested flow must not look good, but neither may it hide that another one breaks.
+        // An untested flow must not look good, but neither may it hide that another one fails.
         if parts.iter().flatten().any(|value| value.value() > 0.0) {
             parts.retain(|part| *part != Err(Missing::Untested(Lack::Changes)));
         }
@@ -273,7 +273,7 @@ impl<'a> CaseMetrics<'a> {
         let worst = MetricValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            // Only a threshold makes a claim about the incidents that no operation met.
+            // Only a threshold makes a claim about the incidents that affected no operation.
             (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => {
                 Ok(self.among_locations(worst, &selection.locations))
             }
@@ -281,7 +281,7 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// The figure in each city that has a value, in the order of the case's locations.
+    /// The metric in each location that has a value, in the order of the case's locations.
     pub fn by_location(&self, selection: impl Into<Selection>) -> Vec<MetricValue> {
         let selection = selection.into();
         let mut values = Vec::new();
@@ -293,8 +293,9 @@ impl<'a> CaseMetrics<'a> {
         values
     }
 
-    /// Widens the interval of a city of a sample, so that it holds even if the city was picked for
-    /// its value. Each of many cities has few simulated operations, so one of them is far off.
+    /// Widens the interval of a location of a sample, so that it holds even if the location was
+    /// picked for its value. Each of many locations has few simulated operations, so one of them is
+    /// far off.
     pub(super) fn among_locations(
         &self,
         mut value: MetricValue,
@@ -313,8 +314,8 @@ impl<'a> CaseMetrics<'a> {
         value
     }
 
-    /// The figure in each selected namespace, city and phase; at least one part. Those to which the
-    /// figure does not apply are left out, unless it applies to none.
+    /// The metric in each selected namespace, location and phase; at least one part. Those to which
+    /// the metric does not apply are left out, unless it applies to none.
     pub(super) fn parts(&self, selection: &Selection) -> Vec<MetricPart> {
         if let Some(queue) = &self.summary.unknown_queue
             && queue.affects(selection.metric.main_measure())
@@ -390,7 +391,7 @@ impl<'a> CaseMetrics<'a> {
         vec![phase]
     }
 
-    /// The periods in which a threshold on a figure must hold, besides the whole run: before,
+    /// The periods in which a threshold on a metric must hold, besides the whole run: before,
     /// during and after each incident. Empty if the selection names a period, or has values only
     /// for the whole run.
     pub(super) fn periods_to_check(&self, selection: &Selection) -> Vec<Period> {
@@ -549,7 +550,7 @@ impl<'a> CaseMetrics<'a> {
         parts.map(|part| part.map(with_bound)).collect()
     }
 
-    /// The times without an answer, with what rare operations may have left unseen.
+    /// The outages, with what rare operations may have left unseen.
     fn unanswered_times(
         &self,
         metric: Metric,
@@ -569,7 +570,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// The figure at each station of a location that works for a selected namespace.
+    /// The metric at each station of a location that works for a selected namespace.
     fn parts_of_stations(
         &self,
         selection: &Selection,
@@ -598,7 +599,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// One part for each measure of the figure.
+    /// One part for each measure of the metric.
     fn values_of_rows(&self, metric: Metric, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
         for mut measure in metric.measures() {
@@ -617,7 +618,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// The share of the figure's operations that got no answer.
+    /// The share of the metric's operations that got no response.
     fn failed(&self, metric: Metric, scope: &Scope) -> MetricPart {
         let failed = metric
             .measures()
@@ -709,10 +710,10 @@ impl<'a> CaseMetrics<'a> {
     }
 }
 
-/// The figures of flows.
+/// Flow metrics.
 impl CaseMetrics<'_> {
     /// One part for each selected flow. A flow that only writes, such as a deployment, is mostly
-    /// the cause of what others experience. Beside them it counts only if it is named, or breaks.
+    /// the cause of what others experience. Beside them it counts only if it is named, or fails.
     fn parts_of_flows(
         &self,
         selection: &Selection,
@@ -754,7 +755,7 @@ impl CaseMetrics<'_> {
         guaranteed_if(Ok(MetricValue::new(row.sampled(), scope)), is_ruled_out)
     }
 
-    /// Whether the figure depends on changes, and none has put the flows of a client to the test.
+    /// Whether the metric depends on changes, and none has put the flows of a client to the test.
     pub(super) fn lacks_changes(&self, metric: Metric, client: &str) -> bool {
         let changes = self.row(&Scope::for_flow(client), Measure::FLOW_CHANGES);
         metric.main_measure().definition().independent == Independent::Changes

@@ -7,8 +7,8 @@ use edgelag_sim::counters::StationTally;
 
 use crate::trials::CaseTrials;
 
-/// A queue that grows steadily from the start is 7/5 as long in the last quarter of a trial as in the
-/// third. One that has grown since a lead of the same length is still 15/13 as long.
+/// A queue that grows steadily from the start is 7/5 as long in the last quarter of a trial as in
+/// the third. One that has grown since a warm-up of the same length is still 15/13 as long.
 const MIN_GROWTH: f64 = 1.1;
 
 /// The servers of such a queue are hardly ever idle.
@@ -64,7 +64,8 @@ fn is_growing(trials: &[&StationTally], servers: u32, waiting_clients: f64) -> b
         && mean_length > waiting_clients
 }
 
-/// Whether a link was in use all the time. Clients that wait for their answers cannot overload it.
+/// Whether a link was in use all the time. Clients that wait for their responses cannot overload
+/// it.
 fn has_full_link(outcome: &CaseTrials, at: LocationIx) -> bool {
     let case = outcome.case;
     let Some(bandwidth) = case.bandwidth(at) else {

@@ -1,8 +1,8 @@
 //! Searches among more placements of replicas than can be run as cases.
 //!
-//! It is a best-first local search: each step moves one replica of the best placement that still has
-//! an untried move to every other location. It does not stop at a local optimum, because an objective
-//! such as the latency of the worst city often improves only after two moves.
+//! It is a best-first local search: each step moves one replica of the best placement that still
+//! has an untried move to every other location. It does not stop at a local optimum, because an
+//! objective such as the latency of the worst location often improves only after two moves.
 
 use std::cmp::Ordering;
 
@@ -15,8 +15,8 @@ use super::assessment::Assessment;
 
 /// The best placements that become the cases of the run.
 const FINALISTS: usize = 8;
-/// Those may all have passed their one trial by luck. So the run also gets the best ones that used at
-/// most these shares of their limits; for 0, the one that used the least.
+/// Those may all have passed their one trial by luck. So the run also gets the best ones that used
+/// at most these shares of their limits; for 0, the one that used the least.
 const SAFER_SHARES: [f64; 4] = [0.97, 0.9, 0.75, 0.0];
 
 /// A search for the best placement, between its steps.

@@ -1,4 +1,4 @@
-//! The digits of a figure that a reader gets to see. Values with the same digits are tied, so
+//! The digits of a value that a reader gets to see. Values with the same digits are tied, so
 //! rounding is part of the decision.
 
 use edgelag_base::math::{log10, pow};
@@ -14,11 +14,11 @@ pub const MAX_EXTRA_DIGITS: u8 = 3;
 /// A value in its natural unit with two significant digits, or three from 100 on.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounded {
-    /// In percent for a share, in `time_unit` for a time, otherwise in the unit of the figure.
+    /// In percent for a share, in `time_unit` for a time, otherwise in the metric's unit.
     pub number: f64,
     /// Whether the value is so close to 0 or to 100% that `number` is only a bound.
     pub bound: Option<Bound>,
-    /// The unit of a time; `None` for other figures.
+    /// The unit of a time; `None` for other metrics.
     pub time_unit: Option<TimeUnit>,
 }
 
@@ -71,9 +71,9 @@ impl TimeUnit {
 }
 
 impl Rounded {
-    /// Rounds a value of a figure. With `extra_digits`, no value is too small to show.
+    /// Rounds a metric value. With `extra_digits`, no value is too small to show.
     pub fn from_metric(metric: Metric, value: f64, extra_digits: u8) -> Rounded {
-        // No answer takes no time; the model merely leaves out what happens within a location.
+        // No response is instant; the model merely leaves out what happens within a location.
         let is_latency = matches!(
             metric,
             Metric::FlowTime(_) | Metric::Read(_) | Metric::Write(_)

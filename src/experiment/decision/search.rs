@@ -20,7 +20,7 @@ use super::checks::Status;
 const RESOLUTION: f64 = 1.02;
 
 /// How far the search moves from its start, as a factor. Beyond the limit, values tend to get
-/// expensive, while on the safe side they are the only chance of an answer.
+/// expensive, while on the safe side they are the only chance of a result.
 const REACH_OF_BETTER: f64 = 4_096.0;
 const REACH_OF_WORSE: f64 = 1e6;
 
@@ -156,7 +156,7 @@ impl TriedValues {
         }
     }
 
-    /// Adds the points of a series that are refused or have results. `assessed` finds those of a
+    /// Adds the points of a series that are rejected or have results. `assessed` finds those of a
     /// case.
     fn add<'a>(
         &mut self,
@@ -564,7 +564,7 @@ impl Solutions {
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct SolvedValue {
-    /// The system, variant or point of a sweep that it holds for; empty if there is only one.
+    /// The system, variant or sweep point it applies to; empty if there is only one.
     pub case: String,
     /// The last key of the setting, such as `ttl`.
     pub setting: String,
@@ -585,7 +585,7 @@ pub struct SolvedValue {
 mod tests {
     use super::*;
 
-    /// Searches with an oracle that has the thresholds `used < 1`, or `None` for a refused value.
+    /// Searches with an oracle that has the thresholds `used < 1`, or `None` for a rejected value.
     fn search(
         minimize: bool,
         scale: &Scale,

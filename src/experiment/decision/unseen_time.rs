@@ -1,5 +1,5 @@
-//! How much of a time without answers can pass unseen. Only operations show it, so it may begin
-//! before the first one that gets no answer, and end after the last one.
+//! How much of an outage can pass unseen. Only operations show it, so it may begin
+//! before the first one that gets no response, and end after the last one.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
@@ -41,7 +41,7 @@ pub(super) fn unseen_seconds(
 
     let mut unseen: f64 = 0.0;
     for incident in incidents {
-        // A fault may cut off only the clients at its own places.
+        // A fault may cut off only the clients at its own locations.
         let mut rate = operations_per_second(case, namespace, measure.op, None);
         for &location in &incident.locations {
             let local_rate = operations_per_second(case, namespace, measure.op, Some(location));
@@ -104,7 +104,7 @@ fn share_of_arrivals(case: &Case, clients: &Population) -> f64 {
     1.0 / f64::from(step.keys)
 }
 
-/// The longest time for which an incident can be active at a stretch.
+/// The longest time for which an incident can be continuously active.
 fn longest_seconds(case: &Case, incident: &Incident) -> f64 {
     let Timing::Fixed(periods) = &incident.timing else {
         return case.duration.since(Time::ZERO).as_secs_f64();

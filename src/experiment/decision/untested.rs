@@ -75,7 +75,7 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
     metrics.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
 }
 
-/// Whether a threshold for this figure asks what faults and peaks do, if a case has any.
+/// Whether a threshold for this metric asks what faults and peaks do, if a case has any.
 fn is_about_incidents(metric: Metric) -> bool {
     metric.has_phases()
         || matches!(

@@ -1,5 +1,5 @@
-//! Measures, for each fault of a trial, how long errors, stale reads, latency and origin requests take
-//! to return to their baseline.
+//! Measures, for each fault of a trial, how long errors, stale reads, latency and origin requests
+//! take to return to their baseline.
 //!
 //! The baseline is the time before a fault, from the end of the warm-up or of the previous fault.
 //! The recovery period lasts until the next fault or the duration. A fault is ignored if another
@@ -14,7 +14,8 @@ use edgelag_stats::CensoredDuration;
 
 use crate::trials::unless_luck;
 
-/// Rates are judged over this many fine slices, which have the length of a slice of the timeline.
+/// Rates are evaluated over this many fine slices, which have the length of a slice of the
+/// timeline.
 const WINDOW: usize = FineTimeline::PER_SLICE;
 
 /// A rate is back at its baseline if it exceeds it by at most this many standard errors.

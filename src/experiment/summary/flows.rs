@@ -1,4 +1,4 @@
-//! The flows of each client with steps: how many break and why, how long they take, and how often
+//! The flows of each client with steps: how many fail and why, how long they take, and how often
 //! they repeat a step.
 
 use edgelag_base::Duration;
@@ -144,7 +144,7 @@ impl<'a> FlowTrials<'a> {
         rows
     }
 
-    /// Adds the share of broken flows, and its parts by cause; nothing if no flow can break.
+    /// Adds the share of failed flows, and its parts by cause; nothing if no flow can fail.
     fn add_failed(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
         if self.causes.is_empty() {
             return;
@@ -162,7 +162,7 @@ impl<'a> FlowTrials<'a> {
     }
 }
 
-/// Adds how often intact flows repeated a step: the mean, and the most.
+/// Adds how often successful flows repeated a step: the mean, and the most.
 fn add_retries(table: &mut ScopeTable, tallies: &[&FlowTally]) {
     let counts: Vec<(u64, u64)> = per_trial(tallies, |tally| {
         let by_number = tally.retries.iter().zip(0u64..);

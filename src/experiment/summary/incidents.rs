@@ -1,5 +1,5 @@
 //! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
-//! long after the last incident, and the longest time without an answer.
+//! long after the last incident, and the longest outage.
 
 use edgelag_base::{Duration, Failure};
 use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
@@ -152,7 +152,7 @@ pub(super) fn add_failed_after(
     table.add_share(Measure::FAILED_AFTER, &counts);
 }
 
-/// Adds the longest time without an answer, for reads and for writes.
+/// Adds the longest outage, for reads and for writes.
 pub(super) fn add_longest_outage(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let tallies = incident_tallies(tallies);
 

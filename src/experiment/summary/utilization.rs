@@ -206,7 +206,7 @@ fn dispersion(trials: &[ServerTrial]) -> f64 {
     if busy > 0.0 { squares / busy } else { 0.0 }
 }
 
-/// The mean weight of the stretches in which some slices of the timeline are measured.
+/// The mean weight of the sampling windows in which some slices of the timeline are measured.
 fn time_weight(case: &Case, slices: Range<usize>) -> f64 {
     let Some(sample) = &case.sample else {
         return 1.0;

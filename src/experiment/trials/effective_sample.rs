@@ -83,7 +83,8 @@ impl EffectiveSample {
         }
     }
 
-    /// For a flow that this number of `changes` has put to the test; `None` if none can break it.
+    /// For a flow that this number of `changes` has put to the test; `None` if none can make it
+    /// fail.
     pub(crate) fn for_flow(
         outcome: &CaseTrials,
         flow: &Flow,
@@ -298,7 +299,7 @@ impl EffectiveSample {
             Independent::Bursts => operations.min(self.bursts).min(fault_windows),
             // Trials without any change say nothing about changes.
             Independent::Changes if self.commits == 0.0 => return 1.0,
-            // A flow also breaks if an operation fails.
+            // A flow also fails if an operation fails.
             Independent::Changes => {
                 let writes = self
                     .count(Independent::Writes, operations)
@@ -376,8 +377,8 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
 /// The measured time divided by that for which a high lag lasts in the namespaces whose versions
 /// the flow compares; infinite if each write draws its own lag.
 ///
-/// In a log, the lag is a state, and breaks all flows while it is high. So such episodes count as
-/// random faults do in [`fault_windows`].
+/// In a log, the lag is a state, and makes all flows fail while it is high. So such episodes count
+/// as random faults do in [`fault_windows`].
 fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     let mut compared = Vec::new();
     for (index, step) in flow.steps.iter().enumerate() {

@@ -16,7 +16,7 @@ use super::saved::empty_trial;
 #[derive(Debug, Error)]
 pub enum RunError {
     /// Threads cannot be started.
-    #[error("threads cannot be started: {0}")]
+    #[error("cannot start threads: {0}")]
     Threads(#[from] ThreadError),
     /// A trial exceeds a limit.
     #[error("{0}")]

@@ -52,7 +52,7 @@ pub enum WhyError {
         /// The number of trials of the case.
         trials: u32,
     },
-    /// The keys have numbers, and this is none of them.
+    /// The key is not a valid key number.
     #[error(
         "key {} does not exist: there are {}, numbered from 0 by decreasing popularity",
         escape(key),
@@ -64,7 +64,7 @@ pub enum WhyError {
         /// The number of keys.
         keys: usize,
     },
-    /// A trace names the keys, and this is none of them.
+    /// The key does not appear in the trace.
     #[error("key {} does not exist: it is not in the trace", escape(key))]
     KeyNotInTrace {
         /// The key in the query.
@@ -76,7 +76,7 @@ pub enum WhyError {
         /// The key in the query.
         key: String,
     },
-    /// The time is neither one of the trial nor one of its trace.
+    /// The time is not a valid trial time or trace timestamp.
     #[error("--at {}: {problem}", escape(time))]
     InvalidTime {
         /// The time in the query.
@@ -87,7 +87,7 @@ pub enum WhyError {
         suggests_trace: bool,
     },
     /// No answered read has the namespace, key and location of the query.
-    #[error("no measured read{criteria} was answered in trial {trial}")]
+    #[error("no measured read{criteria} succeeded in trial {trial}")]
     NoMatchingRead {
         /// The criteria in words, such as ` of key 3 in FRA`.
         criteria: String,
@@ -111,7 +111,7 @@ pub enum WhyError {
 
     /// Replicas merge concurrent versions, so there is no first missed write.
     #[error(
-        "a history needs a total order of the versions of a key, but the replicas of namespace \
+        "a history needs totally ordered versions for each key, but the replicas of namespace \
          `{namespace}` merge concurrent versions"
     )]
     UnorderedVersions {
@@ -149,7 +149,7 @@ impl WhyError {
                 ..
             } if known.is_empty() => "no client of this scenario has `steps`",
             WhyError::UnknownName { name, known, .. } => return Some(similar_or_all(name, known)),
-            WhyError::OpenPlacement => "run the scenario first, and then name its results folder",
+            WhyError::OpenPlacement => "run the scenario first, and then pass its results folder",
             WhyError::AmbiguousKey { .. } => "select one of them with --namespace",
             WhyError::InvalidTime {
                 suggests_trace: true,

@@ -23,7 +23,7 @@ pub struct ReadHistory {
     /// The trace id of the read.
     pub(crate) trace_id: RequestTrace,
     pub(crate) served: ServingLocation,
-    /// The source of the answer: cache, fetch or coalesced fetch.
+    /// The source of the response: cache, fetch or coalesced fetch.
     pub(crate) source: ResponseSource,
     /// The returned value.
     pub(crate) snapshot: Snapshot,
@@ -52,7 +52,7 @@ pub struct ReadHistory {
     pub(crate) read_rule: Option<ReadRule>,
 }
 
-/// How a policy answers reads.
+/// How a policy serves reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ReadRule {
     /// With the state of this long ago.
@@ -190,7 +190,7 @@ fn newest_before(read: &Record, behind: u32, of_key: &[&Record], miss: Miss) -> 
             && number(write.version()) > number(read.version())
     });
 
-    // Others may have committed at the same instant, but after the answer.
+    // Others may have committed at the same instant, but after the response.
     missed.sort_by_key(|write| write.committed());
     missed.truncate(behind as usize);
 

@@ -1,4 +1,4 @@
-//! Reconstructs why a flow broke: the write that only one of two steps saw, and why the other one
+//! Reconstructs why a flow failed: the write that only one of two steps saw, and why the other one
 //! did not.
 
 use edgelag_base::{Time, Version};
@@ -12,20 +12,20 @@ use super::failed_read::{ActiveFault, active_during};
 use super::flow_selection::SelectedFlow;
 use super::numbers::VersionNumbers;
 
-/// The story of one broken flow.
+/// The story of one failed flow.
 #[derive(Debug)]
 pub struct FlowExplanation {
     /// The flow and the reason for its selection.
     pub pick: SelectedFlow,
     /// The step against which the last one is held; `None` if the flow has failed.
     pub earlier: Option<StepFacts>,
-    /// The step that broke.
+    /// The step that failed.
     pub last: StepFacts,
     /// If the flow has failed: the faults that were active during its last attempt.
     pub(crate) faults: Vec<ActiveFault>,
 }
 
-/// A step of a broken flow, and the write to its key that matters.
+/// A step of a failed flow, and the write to its key that matters.
 #[derive(Debug)]
 pub struct StepFacts {
     /// Its position in the flow, from 0.

@@ -1,4 +1,4 @@
-//! Selects the broken flows to explain.
+//! Selects the failed flows to explain.
 
 use std::cmp::Reverse;
 
@@ -9,7 +9,7 @@ use edgelag_sim::counters::FlowTally;
 
 use super::selection::{ReadSelector, weighted_median};
 
-/// A selected broken flow.
+/// A selected failed flow.
 #[derive(Clone, Debug)]
 pub struct SelectedFlow {
     /// What the trial has recorded of it.
@@ -20,7 +20,7 @@ pub struct SelectedFlow {
     pub among: u64,
 }
 
-/// The client with the greatest share of broken flows; `None` if none broke.
+/// The client with the greatest share of failed flows; `None` if none failed.
 pub(super) fn most_failed(tallies: &[FlowTally]) -> Option<FlowIx> {
     let mut shares = Vec::new();
     for (position, tally) in tallies.iter().enumerate() {
@@ -35,7 +35,7 @@ pub(super) fn most_failed(tallies: &[FlowTally]) -> Option<FlowIx> {
     worst.map(|(flow, _)| flow)
 }
 
-/// Selects from the broken flows of a client: the one nearest to the time of `selector`, or else a
+/// Selects from the failed flows of a client: the one nearest to the time of `selector`, or else a
 /// typical one for each cause, the most frequent cause first.
 pub(super) fn pick_flows(
     failed: &[FailedFlow],

@@ -12,7 +12,7 @@ use edgelag_sim::{History, Record};
 /// 3, …
 #[derive(Clone, Debug, Default)]
 pub struct VersionNumbers {
-    /// The places of all writes in ascending order; empty unless clocks order them.
+    /// The ordinals of all writes in ascending order; empty unless clocks order them.
     ordinals: Vec<Ordinal>,
     by_stamp: FxHashMap<u32, u32>,
 }

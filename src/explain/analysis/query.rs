@@ -11,7 +11,7 @@ use edgelag_scenario::text::{escape, parse_quantity};
 use super::error::{NameKind, WhyError};
 use super::selection::ReadSelector;
 
-/// Which stale reads or broken flows to explain. The default is a typical broken flow in the first
+/// Which stale reads or failed flows to explain. The default is a typical failed flow in the first
 /// trial of the first case that has any, or else the most overdue stale read. Fixes are tested
 /// for the client of the first flow, or for the namespace of the first read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -20,7 +20,7 @@ pub struct WhyQuery {
     pub case: Option<String>,
     /// The number of the trial, from 0.
     pub trial: u32,
-    /// Explains broken flows of the client with this name. The other criteria then select among
+    /// Explains failed flows of the client with this name. The other criteria then select among
     /// them; without it, any criterion selects reads.
     pub client: Option<String>,
     /// Only reads of this namespace.
@@ -65,7 +65,7 @@ impl WhyQuery {
         Ok(position..position + 1)
     }
 
-    /// Whether it asks for broken flows, if there are any.
+    /// Whether it asks for failed flows, if there are any.
     pub(super) fn asks_for_flows(&self) -> bool {
         let criteria = [&self.namespace, &self.location, &self.key, &self.at];
         let selects_reads =

@@ -42,7 +42,7 @@ pub struct RecordedTrial<'a> {
 /// What a query selects in a trial.
 #[derive(Clone, Debug)]
 pub(crate) enum Finding {
-    /// Broken flows of one client; at least one.
+    /// Failed flows of one client; at least one.
     FailedFlows(Vec<SelectedFlow>),
     /// Stale reads; at least one.
     Stale(Vec<SelectedRead>),
@@ -63,7 +63,7 @@ pub(crate) enum Finding {
 
 impl<'a> RecordedTrial<'a> {
     /// Records the trial of the case that the query names, or else of one case after another until
-    /// one has broken flows. If none has, or the query asks for reads, returns the first case with
+    /// one has failed flows. If none has, or the query asks for reads, returns the first case with
     /// stale reads, or else the last.
     ///
     /// # Errors
@@ -176,7 +176,7 @@ impl<'a> RecordedTrial<'a> {
             .collect()
     }
 
-    /// The story of each selected broken flow. Each repeats the trial if one of its reads is stale.
+    /// The story of each selected failed flow. Each repeats the trial if one of its reads is stale.
     pub fn explain_flows(&self) -> Vec<FlowExplanation> {
         let Finding::FailedFlows(picks) = &self.finding else {
             return Vec::new();
@@ -229,7 +229,7 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
     Ok(())
 }
 
-/// `None` without a client, or if none of its selected flows broke.
+/// `None` without a client, or if none of its selected flows failed.
 fn find_flows(
     history: &History,
     client: Option<FlowIx>,

@@ -11,7 +11,7 @@ pub(crate) struct ServingLocation {
     pub(crate) at: LocationIx,
     /// When the read arrived.
     pub(crate) arrived: Time,
-    /// When the answer was sent.
+    /// When the response was sent.
     pub(crate) left: Time,
     /// The redirections on the way.
     pub(crate) detours: Vec<Redirection>,
@@ -33,7 +33,7 @@ pub(crate) struct Redirection {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum RedirectionReason {
-    /// The client sent a hedged copy because there was no answer yet.
+    /// The client sent a hedged copy because there was no response yet.
     Hedged,
     /// The location was down because of a fault.
     Down {

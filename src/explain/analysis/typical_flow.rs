@@ -1,4 +1,4 @@
-//! Explains one typical broken flow for the report page of a run. It takes little time compared
+//! Explains one typical failed flow for the report page of a run. It takes little time compared
 //! with the run: it tests no fixes, and may repeat only the beginning of a trial.
 
 use edgelag_base::{Duration, FlowIx, Time};
@@ -18,14 +18,14 @@ const MIN_OPERATIONS: f64 = 100_000.0;
 /// One run records the flows, and one traces a key.
 const RUNS: f64 = 2.0;
 
-/// A finished trial in which flows broke.
+/// A finished trial in which flows failed.
 #[derive(Clone, Debug)]
 pub(crate) struct FailingTrial {
     /// The label of the case.
     case: String,
     /// The number of the trial.
     trial: u32,
-    /// The client with the greatest share of broken flows.
+    /// The client with the greatest share of failed flows.
     flow: FlowIx,
     faults: Vec<FaultPeriod>,
 }
@@ -40,7 +40,7 @@ pub(crate) struct TypicalFlow {
 }
 
 impl FailingTrial {
-    /// The first trial with a broken flow; `None` if there is none, or if replicas merge versions.
+    /// The first trial with a failed flow; `None` if there is none, or if replicas merge versions.
     pub(crate) fn new(outcome: &CaseTrials) -> Option<FailingTrial> {
         let has_merging = outcome
             .case
@@ -65,7 +65,7 @@ impl FailingTrial {
             })
     }
 
-    /// Explains a typical broken flow; `None` if this would take too long for a run with this many
+    /// Explains a typical failed flow; `None` if this would take too long for a run with this many
     /// operations.
     pub(crate) fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
         let position = scenario

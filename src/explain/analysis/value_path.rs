@@ -22,12 +22,12 @@ pub struct ValuePath {
     pub(crate) upper: Option<CacheEntry>,
     /// The request that read the value from the replicas; `None` if a write left it in a cache.
     pub(crate) origin: Option<RequestTrace>,
-    /// The answer of the coordinator to this request.
+    /// The response of the coordinator to this request.
     pub replied: Option<Reply>,
     /// The upper tier served an expired entry after a failed fetch (stale-if-error).
     pub(crate) upper_failed: bool,
-    /// The replica answers that the coordinator had received, in order; empty if it holds the value
-    /// itself.
+    /// The replica responses that the coordinator had received, in order; empty if it holds the
+    /// value itself.
     pub responses: Vec<ReplicaResponse>,
 }
 
@@ -46,7 +46,7 @@ pub struct CacheEntry {
     pub(crate) by: Option<RequestTrace>,
 }
 
-/// The answer of a replica to a coordinator.
+/// The response of a replica to a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaResponse {
     /// The number of the replica.
@@ -57,16 +57,16 @@ pub struct ReplicaResponse {
     pub(crate) version: Version,
     /// When the replica read it.
     pub read_at: Time,
-    /// When the answer arrived.
+    /// When the response arrived.
     pub(crate) arrived: Time,
 }
 
-/// The answer of a coordinator to a cache or a client.
+/// The response of a coordinator to a cache or a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reply {
     /// The location of the coordinator.
     pub at: LocationIx,
-    /// When it sent the answer.
+    /// When it sent the response.
     pub sent: Time,
 }
 
@@ -152,7 +152,7 @@ impl ValuePath {
                     |tier, at, sub| (tier, at, sub) == (first, served.at, value.sub);
                 let mut entry = find_entry(steps, value.snapshot, served.left, is_this_cache);
 
-                // The refresh may have stored the same value again while the answer traveled.
+                // The refresh may have stored the same value again while the response traveled.
                 if value.source == ResponseSource::Revalidating
                     && let Some(begun) = find_start(steps, value.request)
                 {
@@ -278,7 +278,7 @@ fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Optio
     })
 }
 
-/// The answers of replicas to a request that had arrived at time `by`.
+/// The responses of replicas to a request that had arrived at time `by`.
 fn find_responses(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaResponse> {
     let mut responses: Vec<ReplicaResponse> = steps
         .iter()

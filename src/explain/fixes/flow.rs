@@ -87,7 +87,7 @@ impl FailingFlow<'_> {
         at_step.any(|it| causes.contains(&it.cause))
     }
 
-    /// A wait that outlasts the old values that most flows have met.
+    /// A wait that outlasts the old values that most flows saw.
     fn ample_wait(&self) -> Duration {
         let ages = self.failures.iter().filter_map(|it| it.last().overdue());
         let ages = ages.sorted().collect_vec();
@@ -342,7 +342,7 @@ impl<'f> WritePair<'f> {
     }
 }
 
-/// Exchanges what two steps do. Their places and waits stay.
+/// Exchanges what two steps do. Their positions and waits stay.
 fn swap_operations([a, b]: [&mut Table; 2]) {
     std::mem::swap(a, b);
     for key in ["at", "after"] {

@@ -575,7 +575,7 @@ impl ChangeList<'_> {
             ReplicationSpec::Consensus(policy) => {
                 if matches!(policy.reads, ConsensusRead::Past(_)) {
                     let setting = "replication.consensus.reads=follower";
-                    self.add(Customer(Adjustable::Reads), "read the present", setting);
+                    self.add(Customer(Adjustable::Reads), "no historical reads", setting);
                 }
                 if matches!(policy.reads, ConsensusRead::Local | ConsensusRead::Past(_)) {
                     self.add_reads_at_leader();

@@ -29,8 +29,8 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, request: &str) -
     match detour.why {
         RedirectionReason::Hedged => {
             format!(
-                "The read had no answer by {sent}, so the client in {from} sent a hedged read \
-                 to {to}. It arrived at {arrived} and was answered first."
+                "The read had no response by {sent}, so the client in {from} sent a hedged read \
+                 to {to}. It arrived at {arrived} and returned first."
             )
         }
         RedirectionReason::Down { fault, since } => {

@@ -24,12 +24,12 @@ pub struct FixComparison {
     pub results: serde_json::Value,
 }
 
-/// A change of the scenario, and how it did.
+/// A scenario change and its test result.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct TestedFix {
-    /// What is changed, in words: `purge on each write`, `TTL 30 s`. It is also the name of its case
-    /// in the results.
+    /// What is changed, in words: `purge on each write`, `TTL 30 s`. It is also the name of its
+    /// case in the results.
     pub name: String,
     /// The assignments for `--set` that apply it; for a variant, to this variant only.
     pub settings: Vec<String>,
@@ -52,7 +52,7 @@ impl TestedFix {
         }
     }
 
-    /// Its settings as options of the command.
+    /// Its settings as command-line flags.
     pub(super) fn options(&self) -> Vec<String> {
         let option = |setting: &String| format!("--set {}", shell_quote(&escape(setting)));
         self.settings.iter().map(option).collect()
@@ -87,7 +87,7 @@ impl FixComparison {
         text
     }
 
-    /// A sentence for each row of the table, for places that have no room for one.
+    /// A sentence for each row of the table, for layouts that have no room for one.
     pub fn rows_in_words(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         for table in &self.summary.tables {

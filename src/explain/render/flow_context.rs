@@ -1,4 +1,4 @@
-//! Names of the keys and steps of a broken flow, as they appear in sentences.
+//! Names of the keys and steps of a failed flow, as they appear in sentences.
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, Flow, FlowFailure, FlowStep};

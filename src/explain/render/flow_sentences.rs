@@ -1,4 +1,4 @@
-//! The story of a broken flow: the writes that matter, what each step saw, and why that breaks.
+//! The story of a failed flow: the writes that matter, what each step saw, and why that fails.
 
 use edgelag_base::Duration;
 use edgelag_model::case::FlowFailure;
@@ -13,19 +13,19 @@ use crate::analysis::{DecisiveWrite, StepFacts};
 /// The most attempts whose times are listed.
 const MAX_LISTED: usize = 5;
 
-/// Identifies the flow, and says why it broke.
+/// Identifies the flow, and says why it failed.
 pub(super) fn heading(context: &FlowContext) -> String {
     let pick = &context.facts.pick;
     let client = &context.spec().name;
     let which = if pick.is_nearest {
-        format!("The broken flow of {client} nearest to the requested time")
+        format!("The failed flow of {client} nearest to the requested time")
     } else if context.case.sample.is_some() {
-        format!("A typical broken flow of {client}")
+        format!("A typical failed flow of {client}")
     } else if pick.among == 1 {
-        format!("The only broken flow of {client} with this cause")
+        format!("The only failed flow of {client} with this cause")
     } else {
         let count = pick.among;
-        format!("A typical broken flow of {client} (1 of {count} with this cause)")
+        format!("A typical failed flow of {client} (1 of {count} with this cause)")
     };
 
     let last = &context.facts.last;

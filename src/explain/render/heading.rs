@@ -44,7 +44,7 @@ fn which_read(case: &Case, pick: SelectedRead) -> String {
         (Reason::Typical, count) => format!("A typical {selected}stale read (1 of {count})"),
         (Reason::TypicalOfKey, 1) => "The first stale read of a key".to_owned(),
         (Reason::TypicalOfKey, count) => {
-            format!("A typical one of the first {count} stale reads of a key")
+            format!("A typical stale read among a key's first {count}")
         }
         (Reason::OfCause(_), 1) => "The only stale read with this cause".to_owned(),
         (Reason::OfCause(_), count) => {

@@ -24,8 +24,8 @@ pub(super) fn wrong_clock(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
     let older = facts.numbers.superseding(facts.missed.record.version())?;
     Some(format!(
-        "Version {older} had committed before this write began, but a wrong clock had given it the \
-         later time stamp. So replicas discard version {}.",
+        "Version {older} had committed before this write began, but a wrong clock had given it \
+         the later timestamp. So replicas discard version {}.",
         context.missed_number()
     ))
 }
@@ -76,7 +76,7 @@ pub(super) fn promotion_sentences(context: &ReadContext) -> Vec<String> {
     for promotion in promotions(context) {
         let old_primary = context.replica_name(promotion.old_primary);
         sentences.push(format!(
-            "The backup in {} was promoted at {}, in place of the primary in {old_primary}.",
+            "The backup in {} was promoted at {}, replacing the primary in {old_primary}.",
             context.replica_name(promotion.new_primary),
             format_time(promotion.at)
         ));
@@ -221,9 +221,9 @@ fn reason(context: &ReadContext, replica: ReplicaIx, setback: Setback) -> &'stat
             ", because of the promotion"
         }
         Some(Loss::Promotion) => ", because a new leader was elected",
-        Some(Loss::Wipe) => ", because it copied a primary that had returned empty",
+        Some(Loss::Wipe) => ", because it copied a primary that had restarted empty",
         None if setback.to.version.number() > setback.from.number() => {
-            ", because that has the later time stamp"
+            ", because that version has the later timestamp"
         }
         None if context.namespace().change_stream.is_some() => {
             ", because that older change arrived later"

@@ -31,7 +31,7 @@ use crate::analysis::{Explanation, FlowExplanation, TrialContext};
 use flow_context::FlowContext;
 use read_context::{ReadContext, format_time};
 
-/// Some stale reads or broken flows of one trial, and the fixes for all.
+/// Some stale reads or failed flows of one trial, and the fixes for all.
 #[derive(Clone, Copy)]
 pub struct Why<'a> {
     /// The scenario's name, as in its file name.
@@ -49,7 +49,7 @@ pub struct Why<'a> {
 /// What happened to one read or flow. Names are as in the scenario, not escaped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Story {
-    /// Identifies the read and says how stale it was, or the flow and why it broke.
+    /// Identifies the read and says how stale it was, or the flow and why it failed.
     pub heading: String,
     /// The events, in order of time.
     pub sentences: Vec<String>,

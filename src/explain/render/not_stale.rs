@@ -1,5 +1,5 @@
 //! What to say about reads that are not stale: they failed, or they are fresh. And about flows
-//! that did not break.
+//! that did not fail.
 
 use edgelag_base::Failure;
 use edgelag_experiment::fault_label;
@@ -12,7 +12,7 @@ use edgelag_sim::Record;
 use super::read_context::format_time;
 use crate::analysis::{ActiveFault, FailedRead, Finding, RecordedTrial, WhyQuery};
 
-/// The answer to a query that selects no stale read or broken flow; empty if it selects one.
+/// The answer to a query that selects no stale read or failed flow; empty if it selects one.
 pub(crate) fn without_stale_reads(
     scenario: &Scenario,
     query: &WhyQuery,
@@ -60,10 +60,10 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
 
     text += &match failed.next_answered {
         Some(begun) => format!(
-            "The next read of the key in {location} that was answered began at {}.\n\n",
+            "The next successful read of the key in {location} began at {}.\n\n",
             format_time(begun)
         ),
-        None => format!("No later read of the key in {location} was answered.\n\n"),
+        None => format!("No later read of the key in {location} succeeded.\n\n"),
     };
     text
 }
@@ -72,11 +72,11 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
 pub(super) const fn failure_reason(failure: Failure) -> &'static str {
     match failure {
         Failure::Throttled => "its quota was used up",
-        Failure::Overloaded => "the queue of the servers was full",
+        Failure::Overloaded => "the server queue was full",
         Failure::Unavailable => "too few replicas were available",
-        Failure::StoreError => "the store answered with an error",
+        Failure::StoreError => "the store returned an error",
         Failure::Conflict => "another write had changed the value",
-        Failure::TimedOut => "no answer came in time",
+        Failure::TimedOut => "the request timed out",
     }
 }
 
@@ -90,7 +90,7 @@ pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &Active
     )
 }
 
-/// Says that no flow broke, if the query asked for one; otherwise empty.
+/// Says that no flow failed, if the query asked for one; otherwise empty.
 pub(crate) fn without_failed_flows(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
     let has_flows = !trial.flows.is_empty() && !case.flows.is_empty();
@@ -107,14 +107,14 @@ pub(crate) fn without_failed_flows(query: &WhyQuery, trial: &RecordedTrial) -> S
         } else {
             " with a step"
         };
-        return format!("No flow of {name}{with_step}{criteria} broke in {in_trial}.\n\n");
+        return format!("No flow of {name}{with_step}{criteria} failed in {in_trial}.\n\n");
     }
 
     let flows = trial.flows.iter().map(|tally| tally.outcomes().count());
     match flows.sum::<u64>() {
-        0 => format!("No flow began in the measured time of {in_trial}.\n\n"),
-        _ if case.sample.is_some() => format!("No flow broke in the sample of {in_trial}.\n\n"),
-        count => format!("No flow broke in {in_trial}: {count} of {count} succeeded.\n\n"),
+        0 => format!("No flow began in the measurement period of {in_trial}.\n\n"),
+        _ if case.sample.is_some() => format!("No flow failed in the sample of {in_trial}.\n\n"),
+        count => format!("No flow failed in {in_trial}: {count} of {count} succeeded.\n\n"),
     }
 }
 
@@ -152,7 +152,7 @@ fn none_stale(scenario: &Scenario, query: &WhyQuery, case: &Case, reads: usize) 
     }
 
     if reads == 0 {
-        return format!("No reads to explain: no measured read in {trial} was answered.\n");
+        return format!("No reads to explain: no measured read in {trial} succeeded.\n");
     }
     format!(
         "No stale reads: all {reads} measured reads{} in {trial} returned the newest version that \

@@ -92,7 +92,7 @@ fn dropped_messages(context: &ReadContext) -> Option<String> {
         others = format!(", and on {} other paths", paths.split_off(MAX_NAMED).len());
     }
     Some(format!(
-        "A network fault dropped messages of the write from {}{others}.",
+        "A network fault dropped the write's messages from {}{others}.",
         join_with_and(&paths)
     ))
 }
@@ -144,7 +144,7 @@ fn receipts(context: &ReadContext) -> Option<String> {
     ))
 }
 
-/// How the policy answers reads, if that matters: the replicas were read after the commit.
+/// How the policy serves reads, if that matters: the replicas were read after the commit.
 fn read_rule(context: &ReadContext) -> Option<String> {
     let facts = context.facts;
     if facts.snapshot.read_at < facts.missed.committed {
@@ -152,7 +152,10 @@ fn read_rule(context: &ReadContext) -> Option<String> {
     }
 
     Some(match facts.read_rule? {
-        ReadRule::Past(age) => format!("Reads ask for the state of {} ago.", format_duration(age)),
+        ReadRule::Past(age) => format!(
+            "Reads ask for the state as of {} ago.",
+            format_duration(age)
+        ),
         ReadRule::RandomReplica => "Reads go to a random replica.".to_owned(),
         ReadRule::RandomBackup => "Reads go to a random backup.".to_owned(),
     })
@@ -195,7 +198,7 @@ fn responses_of_replicas(context: &ReadContext, last: &ReplicaResponse) -> Vec<S
         });
         let described: Vec<String> = responses.iter().map(|one| describe(context, one)).collect();
         format!(
-            "The coordinator in {} returned {returned} at {}, after the answers from {}.",
+            "The coordinator in {} returned {returned} at {}, after responses from {}.",
             context.location_name(reply.at),
             format_time(reply.sent),
             join_with_and(&described)
@@ -269,7 +272,7 @@ fn late_replay(context: &ReadContext, follower: ReplicaIx) -> Option<String> {
     let mut versions = holdings(steps, follower);
     let end = match versions.find(|holding| context.number(holding.version) == number) {
         Some(applied) if applied.since <= received => return None,
-        Some(applied) => format!("applied it only at {}", format_time(applied.since)),
+        Some(applied) => format!("did not apply it until {}", format_time(applied.since)),
         None => "never applied it".to_owned(),
     };
     Some(format!(
@@ -296,7 +299,7 @@ fn revived_value(context: &ReadContext) -> Option<String> {
             arrives: Some(arrives),
             payload: Payload::Member(Message::Revive(_)),
         } if trace_id == missed.trace_id && arrives <= read.begun => Some(format!(
-            "The tombstone of the delete had expired, so {} sent the old value back to {} at {}.",
+            "The delete's tombstone had expired, so {} sent the old value back to {} at {}.",
             context.location_name(from),
             context.location_name(to),
             format_time(step.at)

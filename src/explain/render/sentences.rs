@@ -104,12 +104,15 @@ fn commit_sentence(context: &ReadContext) -> String {
         RecordState::Failed {
             failure: Failure::TimedOut | Failure::Unavailable,
             ..
-        } => "; the client received no answer in time".to_owned(),
+        } => "; the client received no response in time".to_owned(),
         RecordState::Failed { .. } | RecordState::Pending { .. } | RecordState::Read { .. } => {
             String::new()
         }
         RecordState::Written { at: ended, .. } => {
-            format!("; the client received the answer at {}", format_time(ended))
+            format!(
+                "; the client received the response at {}",
+                format_time(ended)
+            )
         }
     };
     format!("It committed at {committed}, when the coordinator in {coordinator} {event}{response}.")
@@ -118,7 +121,7 @@ fn commit_sentence(context: &ReadContext) -> String {
 fn read_sentence(context: &ReadContext) -> String {
     let read = &context.facts.read;
     format!(
-        "The read in {} began at {} and {}; the answer arrived at {}.",
+        "The read in {} began at {} and {}; the response arrived at {}.",
         context.client_location(),
         format_time(read.begun),
         how_it_was_answered(context),
@@ -136,33 +139,33 @@ fn how_it_was_answered(context: &ReadContext) -> String {
         Tier::Edge | Tier::Upper => "the edge cache",
     };
     let entry = format!(
-        "an entry of {cache}{location}{}",
+        "an entry in {cache}{location}{}",
         how_it_expired(path.entry(first), facts.read.begun)
     );
 
     match facts.source {
-        ResponseSource::Hit => format!("was answered by {cache}{location}"),
+        ResponseSource::Hit => format!("was served by {cache}{location}"),
         ResponseSource::Revalidating => {
-            format!("was answered from {entry}, while the cache refreshed it")
+            format!("was served from {entry}, while the cache refreshed it")
         }
         ResponseSource::StaleIfError if asks_replicas(context) => {
-            format!("was answered from {entry}, because the refresh failed")
+            format!("was served from {entry}, because the refresh failed")
         }
         ResponseSource::StaleIfError => {
-            format!("was answered from {entry}, because the replicas were known to be unavailable")
+            format!("was served from {entry}, because the replicas were known to be unavailable")
         }
         ResponseSource::Coalesced => {
             format!("was coalesced{location} with a fetch that another read had started")
         }
         ResponseSource::Fetched if path.edge.is_some() => {
-            format!("was answered by the edge cache{location}")
+            format!("was served by the edge cache{location}")
         }
         ResponseSource::Fetched if path.upper.is_none() => "returned this value".to_owned(),
         ResponseSource::Fetched if facts.snapshot.past_ttl => format!(
-            "was answered from an entry of the upper cache{}, while the cache refreshed it",
+            "was served from an entry in the upper cache{}, while the cache refreshed it",
             how_it_expired(path.upper, facts.read.begun)
         ),
-        ResponseSource::Fetched => "was answered by the upper cache".to_owned(),
+        ResponseSource::Fetched => "was served by the upper cache".to_owned(),
     }
 }
 
@@ -267,7 +270,7 @@ fn other_locations_sentence(context: &ReadContext, probes: &[HypotheticalRead]) 
     for (result, mut names) in [
         ("fresh", fresh),
         ("stale", stale),
-        ("no answer", unanswered),
+        ("no response", unanswered),
     ] {
         if names.len() > MAX_NAMED {
             let more = names.split_off(MAX_NAMED).len();

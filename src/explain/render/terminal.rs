@@ -1,4 +1,4 @@
-//! The answer of `why` as text: the story of each read or flow, and then the fixes.
+//! The output of `why` as text: the story of each read or flow, and then the fixes.
 
 use edgelag_report::{sample_in_words, shell_quote};
 use edgelag_scenario::text::escape;
@@ -23,7 +23,7 @@ impl Why<'_> {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),
             None if self.reads.is_empty() && self.flows.is_empty() => String::new(),
-            None => "\nedgelag knows no fix that this system allows.\n".to_owned(),
+            None => "\nNo known fix applies to this system.\n".to_owned(),
         }
     }
 
@@ -54,10 +54,10 @@ impl Why<'_> {
             let name = escape(&flow.name);
             let option = format!("--client {}", shell_quote(&name));
             if explained == 0 && causes > 0 {
-                text += &format!("Flows of {name} break, too: {option}\n");
+                text += &format!("Flows of {name} also fail: {option}\n");
             } else if explained < causes {
                 text += &format!(
-                    "Flows of {name} break for other causes, too: {option} --each-cause\n"
+                    "Flows of {name} also fail for other reasons: {option} --each-cause\n"
                 );
             }
         }

@@ -69,17 +69,17 @@ fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
     let context = ReadContext::new(case, &read.explanation.facts);
     let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
     if case.sample.is_some() {
-        subtitle += ", without the load of other keys";
+        subtitle += ", without load from other keys";
     }
     chart::chart(&context, STORY.to_owned(), subtitle)
 }
 
-/// The chart of a typical broken flow, for the page of a run.
+/// The chart of a typical failed flow, for the page of a run.
 fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
     let case = &scenario.cases[flow.case];
     let context = FlowContext::new(case, &flow.explanation);
     let subtitle = format!(
-        "One typical \"{}\" flow that breaks, to scale",
+        "One typical failed \"{}\" flow, to scale",
         context.spec().name
     );
     chart::flow::chart(&context, STORY.to_owned(), subtitle)

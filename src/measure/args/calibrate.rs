@@ -14,8 +14,8 @@ Examples:
   edgelag calibrate ping-*.txt access.log --location 10.1.2.3=FRA
 
 Formats: Prometheus queries, OpenTelemetry traces and metrics, CloudWatch, exported dashboards,
-HdrHistogram, k6, hey, wrk2, YCSB, redis-benchmark, pgbench, access logs of nginx and Apache,
-logs of CloudFront and Cloudflare, ping, fping, mtr, curl -w, matrices of round trips.";
+HdrHistogram, k6, hey, wrk2, YCSB, redis-benchmark, pgbench, nginx and Apache access logs,
+CloudFront and Cloudflare logs, ping, fping, mtr, curl -w, RTT matrices.";
 
 #[derive(Debug, ClapArgs)]
 pub struct CalibrateArgs {

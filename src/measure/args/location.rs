@@ -16,7 +16,7 @@ pub(crate) struct LocationArg {
 
 /// A value of `--location` has no `=`.
 #[derive(Clone, Copy, Debug, Error)]
-#[error("write NAME=LOCATION, such as 10.1.2.3=FRA")]
+#[error("use NAME=LOCATION, such as 10.1.2.3=FRA")]
 pub(crate) struct MissingLocation;
 
 impl FromStr for LocationArg {

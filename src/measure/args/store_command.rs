@@ -18,7 +18,7 @@ pub(crate) struct StoreCommand {
 /// Why a text is no [`StoreCommand`].
 #[derive(Clone, Copy, Debug, Error)]
 pub(super) enum CommandError {
-    #[error("a quotation mark is not closed")]
+    #[error("unclosed quote")]
     OpenQuote,
     #[error("its arguments must contain {placeholder}")]
     MissingPlaceholder { placeholder: &'static str },

@@ -14,7 +14,7 @@ pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
 
 Files are tables with columns such as location, operation, count, p50_ms, mean_ms, hit_ratio and \
         stale_rate;
-the results of load generators; and those of `edgelag probe`.";
+load generator results; and `edgelag probe` output.";
 
 #[derive(Debug, ClapArgs)]
 pub struct ValidateArgs {

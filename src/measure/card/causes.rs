@@ -148,12 +148,12 @@ fn cause(group: Group, groups: &[Group]) -> String {
     }
 
     if group.is_of(MetricName::StaleRate) || group.is_of(MetricName::TVisibility) {
-        "Writes spread at another speed: check `replication`, `network` and the TTLs.".to_owned()
-    } else if group.is_of(MetricName::ErrorRate) {
-        "Another share of the requests fails: check the faults (`fault`), timeouts and retries."
+        "Writes propagate at a different speed: check `replication`, `network` and the TTLs."
             .to_owned()
+    } else if group.is_of(MetricName::ErrorRate) {
+        "The error rate differs: check the faults (`fault`), timeouts and retries.".to_owned()
     } else {
-        "Check the TTLs and keys of caches (`cache`, `keys`).".to_owned()
+        "Check the cache TTLs and keys (`cache`, `keys`).".to_owned()
     }
 }
 
@@ -177,13 +177,13 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
     };
     if is_predicted_nearby {
         return format!(
-            "The simulation answers these {operation}s from a nearby cache or replica, but your \
+            "The simulation serves these {operation}s from a nearby cache or replica, but your \
              system does not: check `cache` and `replicas`."
         );
     }
 
     if !PLAUSIBLE_RATIOS.contains(&ratio(median)) {
-        return "Another unit? Write it into the names of the columns, such as `p50_us` or `p50_s`."
+        return "Wrong unit? Add the unit to the column names, such as `p50_us` or `p50_s`."
             .to_owned();
     }
 
@@ -213,7 +213,7 @@ fn cause_of_latency(group: Group, percentiles: &ComparedPercentiles, groups: &[G
     let advice = if fits_only_elsewhere(group.location(), groups) {
         "check the round trips from there (`network`)"
     } else {
-        "check how long the store needs (`service`)"
+        "check the store's service time (`service`)"
     };
     format!("They take {direction} than predicted: {advice}.")
 }

@@ -64,8 +64,7 @@ fn sentences(validation: &Validation) -> Vec<String> {
                  {counts}.",
                 first_names(&validation.unpredicted)
             ),
-            "Give the scenario clients that do these operations there, and more than one trial."
-                .to_owned(),
+            "Add clients that run these operations there, and use more than one trial.".to_owned(),
         ],
         Conformity::Inconclusive if !validation.omissions.is_empty() => vec![
             format!(

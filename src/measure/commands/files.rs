@@ -74,7 +74,7 @@ fn unpack(path: &Path) -> io::Result<Vec<u8>> {
     if bytes.len() as u64 > MAX_BYTES {
         return Err(io::Error::new(
             ErrorKind::FileTooLarge,
-            "it has more than 1 GiB of text; a part of it is enough",
+            "it has more than 1 GiB of text; use a smaller sample",
         ));
     }
     Ok(bytes)

@@ -83,7 +83,7 @@ impl Field<'_> {
 
 impl<'l> Line<'l> {
     fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
-        let other_format = || Skip::unreadable("the format is not that of an access log");
+        let other_format = || Skip::unreadable("the line is not in access log format");
         let line = AccessLine::split(line).ok_or_else(other_format)?;
         let (status, rest) = line.response.split_once(' ').ok_or_else(other_format)?;
         let (bytes, rest) = rest.split_once(' ').unwrap_or((rest, ""));
@@ -258,15 +258,16 @@ impl TimeField {
 
     fn explain(&self, measured: &mut Measured) {
         measured.note(format!(
-            "times are taken from the field like `{}`, in {}; the round trip to the client is not \
-             in them",
+            "times are taken from the field like `{}`, in {}; they exclude the round trip to the \
+             client",
             self.example,
             self.unit.name()
         ));
         if self.unit == TimeUnit::Microseconds {
             measured.warn(format!(
-                "the times are a guess: field {} from the end of each line is read as microseconds \
-                 (`%D` of Apache). If it is a size, a port or a counter, they are wrong",
+                "the times are a guess: field {} from the end of each line is read as \
+                 microseconds (Apache's `%D`). If it is a size, a port or a counter, they are \
+                 wrong",
                 self.position + 1
             ));
         }

@@ -36,7 +36,7 @@ struct Line<'l> {
     sc_status: u16,
     sc_bytes: Option<&'l str>,
     x_edge_result_type: Option<&'l str>,
-    /// Seconds until the last byte of the answer has left the edge.
+    /// Seconds until the last byte of the response has left the edge.
     time_taken: Option<&'l str>,
 }
 

@@ -170,7 +170,7 @@ fn summarize(input: &Input, transfers: &[Transfer]) -> Measured {
     let mut measured = Measured::default();
     if unusable > 0 {
         measured.leave_out(format!(
-            "{unusable} of {} requests opened no connection or lost a packet, and are left out",
+            "{unusable} of {} requests opened no connection or lost a packet, and are excluded",
             transfers.len()
         ));
     }

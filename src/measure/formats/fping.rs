@@ -43,7 +43,7 @@ struct Summary {
 impl<'l> Line<'l> {
     fn parse(line: &'l str) -> Result<Line<'l>, Skip> {
         if line.starts_with("ICMP ") {
-            return Err(Skip::Unneeded("errors of the network"));
+            return Err(Skip::Unneeded("network errors"));
         }
         let Some((host, rest)) = line.split_once(" : ") else {
             return Err(Skip::unreadable("no ` : ` follows a host"));
@@ -52,7 +52,7 @@ impl<'l> Line<'l> {
         let content = if let Some(summary) = rest.strip_prefix("xmt/rcv/%loss = ") {
             Content::Summary(Summary::parse(summary)?)
         } else if rest.starts_with("duplicate") {
-            return Err(Skip::Unneeded("duplicates of answers"));
+            return Err(Skip::Unneeded("duplicate replies"));
         } else if rest.starts_with('[') && rest.contains("timed out") {
             Content::Packet(None)
         } else if rest.starts_with('[') {
@@ -116,7 +116,7 @@ fn read(input: &Input) -> Reading {
             Content::Packet(time) => host.packets.push(time),
             Content::List(times) => host.listed.extend(times),
             Content::Summary(_) if host.summary.is_some() => {
-                return Err(Skip::Unneeded("further summaries of a host"));
+                return Err(Skip::Unneeded("extra host summaries"));
             }
             Content::Summary(summary) => host.summary = Some(summary),
         }

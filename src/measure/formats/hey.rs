@@ -45,6 +45,8 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     });
 
     let mut measured = Measured::default();
-    measured.note("a fixed number of workers sent the requests, so their rate is not the users'");
+    measured.note(
+        "a fixed number of workers sent the requests, so the rate does not reflect user demand",
+    );
     Ok(Reading::new(lines, measured).with_requests(requests))
 }

@@ -32,7 +32,7 @@ struct Sample<'s> {
     metric_value: f64,
     /// Versions before 0.31 do not have it.
     expected_response: Option<&'s str>,
-    /// 0 without an answer.
+    /// 0 without a response.
     status: Option<&'s str>,
     method: Option<&'s str>,
     url: Option<&'s str>,
@@ -79,8 +79,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         network_time: test.fastest_connection,
         ..Measured::default()
     };
-    measured
-        .note("with a fixed number of virtual users, the rate is a result, not the users' demand");
+    measured.note("with a fixed number of virtual users, the rate does not reflect user demand");
     Ok(Reading::new(lines, measured).with_requests(test.requests))
 }
 
@@ -93,7 +92,7 @@ struct LoadTest {
 impl LoadTest {
     fn add_line(&mut self, line: Line) -> Result<(), Skip> {
         let Line::Point { metric, data } = line else {
-            return Err(Skip::Unneeded("declarations of metrics"));
+            return Err(Skip::Unneeded("metric declarations"));
         };
 
         let tags = data.tags.unwrap_or_default();

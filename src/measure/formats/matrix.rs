@@ -1,5 +1,5 @@
 //! Matrices of round trips, as clouds publish them. Scenarios read the same files, so the parser is
-//! that of `model`, which refuses a file with any invalid row.
+//! that of `model`, which rejects a file with any invalid row.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::text::table::{Table, words};
 use crate::text::{LineCount, Skip, read_lines};
 
 pub(super) const FORMAT: Format = Format {
-    name: "matrix of round trips",
+    name: "RTT matrix",
     recognizes,
     read,
 };
@@ -55,7 +55,7 @@ fn recognizes(text: &str) -> bool {
             .any(|pair| is_column(&pair.from) || !is_column(&pair.to));
     }
 
-    // A matrix with a mistake gets the message about that mistake.
+    // A matrix with an error gets that error's message.
     let mut is_matrix = false;
     table.read_rows(|row| {
         is_matrix |= is_column(&row.fields[0]);
@@ -83,7 +83,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
         .iter()
         .any(|mark| header.contains(mark))
     {
-        measured.note("the file has times of one way; they are doubled");
+        measured.note("the file has one-way times; they are doubled");
     }
     let has_unit = matches!(words(&header).next_back(), Some("us" | "µs" | "s"));
     if !has_unit && !input.text.contains("ms") {

@@ -1,4 +1,4 @@
-//! Reports of mtr(8), as text or JSON. Only the last hub counts: others answer later, or never.
+//! Reports of mtr(8), as text or JSON. Only the last hop counts: others respond later, or never.
 
 use serde::Deserialize;
 
@@ -52,7 +52,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let lines = if json::has_key(input.text, "mtr") {
         json::read_values(input.text, |document: Document| {
             let Report { mtr, mut hubs } = document.report;
-            let last = hubs.pop().ok_or(Skip::unreadable("a report has no hubs"))?;
+            let last = hubs.pop().ok_or(Skip::unreadable("a report has no hops"))?;
             let host = mtr.dst;
             destinations.push(Hub { host, ..last });
             Ok(())
@@ -62,12 +62,12 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     };
 
     let mut measured = Measured::default();
-    measured.note("only the last hub counts; the others answer more slowly, or never");
+    measured.note("only the last hop counts; the others respond more slowly or not at all");
     for hub in destinations {
         let least = hub.least * MILLISECOND;
         let mean = hub.mean * MILLISECOND;
         if mean == 0.0 || ![least, mean, hub.sent].into_iter().all(is_amount) {
-            measured.warn("the destination did not answer");
+            measured.warn("the destination did not respond");
             continue;
         }
         let times = Distribution::for_summary(least, mean, Some(hub.sent));
@@ -97,13 +97,13 @@ fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
             return Err(Skip::Unneeded("text before the report"));
         }
         if !is_hub && line.starts_with(' ') {
-            return Err(Skip::Unneeded("further addresses of a hub"));
+            return Err(Skip::Unneeded("extra hop addresses"));
         }
 
         // If the last hub is damaged, the one before it must not pass for the destination.
         last_hub = None;
         if !is_hub {
-            return Err(Skip::unreadable("the number of a hub is missing"));
+            return Err(Skip::unreadable("the hop number is missing"));
         }
         last_hub = Some(parse_hub(&columns, &fields)?);
         Ok(())
@@ -117,7 +117,7 @@ fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
 /// are counted from the end.
 fn parse_hub(columns: &[&str], fields: &[&str]) -> Result<Hub, Skip> {
     if fields.len() < columns.len() {
-        return Err(Skip::unreadable("the hub has too few fields"));
+        return Err(Skip::unreadable("the hop has too few fields"));
     }
     let number = |name: &str| {
         let mut pairs = columns.iter().rev().zip(fields.iter().rev());

@@ -65,7 +65,7 @@ fn split(line: &str, layout: Option<Layout>) -> Vec<&str> {
 }
 
 fn other_layout() -> Skip {
-    Skip::unreadable("the number of fields is not that of most lines")
+    Skip::unreadable("the field count differs from most lines")
 }
 
 fn read_transactions(input: &Input, layout: Option<Layout>) -> Reading {
@@ -77,7 +77,7 @@ fn read_transactions(input: &Input, layout: Option<Layout>) -> Reading {
 
     let mut measured = Measured::default();
     measured.note(
-        "script 0 counts as reads, the others as writes; delays by `--rate` are not in the times",
+        "script 0 counts as reads, the others as writes; times exclude `--rate` schedule lag",
     );
     Reading::new(lines, measured).with_requests(requests)
 }
@@ -160,7 +160,7 @@ fn read_intervals(input: &Input, layout: Layout) -> Reading {
     });
 
     let mut measured = Measured::default();
-    measured.note("an aggregated log has only sums: the shape of the times is a guess");
+    measured.note("an aggregated log has only sums: the latency distribution is a guess");
 
     let count: f64 = intervals.iter().map(|one| one.transactions).sum();
     if count > 0.0 {

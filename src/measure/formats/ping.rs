@@ -35,7 +35,7 @@ impl<'l> Line<'l> {
             return Ok(Line::Total { sent });
         }
         if line.contains("DUP!") {
-            return Err(Skip::Unneeded("duplicates of answers"));
+            return Err(Skip::Unneeded("duplicate replies"));
         }
 
         let is_response = ["ttl=", "TTL=", "hlim=", "time=", "time<", "bytes from"]
@@ -77,7 +77,7 @@ struct Run<'l> {
     host: &'l str,
     probes: Probes,
     first_number: Option<usize>,
-    /// Answers after the total belong to another run, whose first line is missing.
+    /// Replies after the total belong to another run, whose first line is missing.
     has_ended: bool,
 }
 

@@ -18,7 +18,7 @@ pub(super) struct Probes {
 impl Probes {
     pub(super) fn add_to(self, measured: &mut Measured, ends: Ends) {
         if self.times.is_empty() {
-            measured.warn(format!("{} answered no packet", ends.to));
+            measured.warn(format!("{} never replied", ends.to));
         } else {
             note_losses(measured, &ends, self.sent as f64, self.times.len() as f64);
         }
@@ -30,7 +30,7 @@ pub(super) fn note_losses(measured: &mut Measured, ends: &Ends, sent: f64, recei
     if received < sent {
         let percent = (sent - received) / sent * 100.0;
         measured.note(format!(
-            "{} to {}: {percent:.1}% of the packets were lost",
+            "{} to {}: {percent:.1}% packet loss",
             ends.from, ends.to
         ));
     }
@@ -46,5 +46,5 @@ pub(super) fn time_in(text: &str) -> Result<f64, Skip> {
             return duration(number, MILLISECOND);
         }
     }
-    Err(Skip::unreadable("the answer has no time"))
+    Err(Skip::unreadable("the reply has no time"))
 }

@@ -1,4 +1,4 @@
-//! Histograms in answers of Prometheus's query API:
+//! Histograms in responses from Prometheus's query API:
 //! <https://prometheus.io/docs/prometheus/latest/querying/api/>.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -268,7 +268,7 @@ impl Sums {
     }
 }
 
-/// What the values of an answer are. The query is not in the file.
+/// What the values of a response are. The query is not in the file.
 enum Query {
     /// Counters since the start of the server, at one instant.
     Totals,
@@ -350,13 +350,13 @@ impl Query {
                 measured.warn("these seem to be rates; edgelag assumes rate(…[5m])");
             }
             Query::Increases { .. } => {
-                measured.warn("rates assume increase(…[1h]); the file does not name the window");
+                measured.warn("rates assume increase(…[1h]); the file does not specify the window");
             }
             Query::Sums(sums) => {
                 measured.warn("these seem to be sums of counters, not rates or increases");
                 if !sums.restarts.is_empty() {
                     measured.warn(format!(
-                        "the sums show {}; the step to each is left out",
+                        "the sums show {}; the step to each is excluded",
                         pluralize(sums.restarts.len(), "restart")
                     ));
                 }
@@ -379,7 +379,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     let response: Response = json::read_document(input.text)?;
     let is_in_order = |series: &Series| series.values.is_sorted_by_key(|sample| sample.at);
     if !response.data.result.iter().all(is_in_order) {
-        let reason = "a sample of a series is earlier than the one before it";
+        let reason = "a series has out-of-order samples";
         return Err(Defect::Invalid(reason.to_owned()));
     }
 
@@ -422,7 +422,7 @@ fn first_histogram<'s>(
             .map(|(name, value)| format!("{name}={value}"))
             .join(", ");
         measured.leave_out(format!(
-            "{} of {} series are left out, such as {{{}}}: only one histogram is read",
+            "{} of {} series are excluded, such as {{{}}}: only one histogram is read",
             others.len(),
             all.len(),
             excerpt(&labels)
@@ -461,7 +461,7 @@ fn guess_unit(all: &[&Series], measured: &mut Measured) -> f64 {
         (SECOND, "seconds")
     };
     measured.warn(format!(
-        "the file does not name the unit of the buckets; edgelag assumes {name}"
+        "the file does not specify the bucket unit; edgelag assumes {name}"
     ));
     unit
 }

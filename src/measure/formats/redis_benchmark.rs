@@ -62,11 +62,11 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     });
 
     if input.purpose == Purpose::Validation && lines.unneeded() > 0 {
-        measured.leave_out("commands that neither read nor write a key are left out");
+        measured.leave_out("commands that neither read nor write a key are excluded");
     }
     measured.note(
-        "a fixed number of clients ran one test after the other: there is no rate and no share of \
-         reads",
+        "a fixed number of clients ran one test after the other: there is no rate and no \
+         read/write mix",
     );
     Ok(Reading::new(lines, measured))
 }

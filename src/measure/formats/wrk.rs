@@ -24,9 +24,9 @@ fn read(input: &Input) -> Reading {
 
     let mut measured = Measured::default();
     measured.warn(format!(
-        "wrk adds invented samples for each time above twice the mean, so its p99 ({}) is not a \
-         measured one, and its p50 ({}) is an upper bound. Its times are left out; use those of \
-         the server, of wrk2 or of k6",
+        "wrk adds synthetic samples for each time above twice the mean, so its p99 ({}) is not a \
+         measurement, and its p50 ({}) is an upper bound. Its times are excluded; use server \
+         metrics, wrk2 or k6",
         excerpt(p99),
         excerpt(p50)
     ));

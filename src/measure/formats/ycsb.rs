@@ -91,7 +91,7 @@ fn read(input: &Input) -> Reading {
 
     let mut measured = summary.into_measured(input.purpose);
     if !input.text.contains("-target") {
-        measured.note("without `-target`, the rate is a result, not the users' demand");
+        measured.note("without `-target`, the rate does not reflect user demand");
     }
     Reading::new(lines, measured)
 }
@@ -122,7 +122,7 @@ impl<'l> Summary<'l> {
         };
         let operation = Operation::named(name);
         if operation == Operation::Any {
-            return Err(Skip::Unneeded("results of neither reads nor writes"));
+            return Err(Skip::Unneeded("results for other operations"));
         }
 
         if line.measure == "Operations" {
@@ -156,7 +156,7 @@ impl<'l> Summary<'l> {
             }
             if results.count.is_none() {
                 measured.warn(format!(
-                    "`{name}` has no `Operations`, so the rate lacks them"
+                    "`{name}` has no `Operations`, so the rate excludes them"
                 ));
             }
 
@@ -185,7 +185,7 @@ impl<'l> Summary<'l> {
             && (rate - throughput).abs() > MAX_DIFFERENCE * throughput
         {
             measured.warn(format!(
-                "reads and writes make {}/s, but the throughput of all operations is {}/s",
+                "reads and writes total {}/s, but overall throughput is {}/s",
                 rounded(rate),
                 rounded(throughput)
             ));

@@ -164,7 +164,7 @@ fn write_mix(counts: &RequestCounts, writer: &mut Writer) {
     let mut line = format!("mix = {{ read = {read}, write = {write} }}");
     let others = counts.total() - known;
     if others >= 0.5 {
-        line += &format!("    # {others:.0} requests are neither, and count for the rate only");
+        line += &format!("    # {others:.0} requests are neither, and only count toward the rate");
     }
     writer.line(line);
 }

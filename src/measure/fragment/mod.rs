@@ -18,7 +18,7 @@ use writer::{Writer, comment};
 
 const INTRODUCTION: &str = "\
 # Measured values, written by `edgelag calibrate`. To use them in a scenario: extends = \"FILE\"
-# The scenario must add `duration`, and `replicas` and `replication` of the namespace.
+# The scenario must add `duration`, and the namespace's `replicas` and `replication`.
 ";
 
 /// A part of a scenario.

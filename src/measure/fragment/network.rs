@@ -35,8 +35,7 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
     }
 
     writer.line(
-        "\n[network.rtt.between]    # round trips; each of two messages takes half, also of the \
-         variation",
+        "\n[network.rtt.between]    # round trips; each direction gets half, including jitter",
     );
     for name in [UNNAMED_CLIENT, UNNAMED_SERVER] {
         if by_pair
@@ -53,8 +52,8 @@ pub(super) fn write(sources: &[Source], writer: &mut Writer) {
         write_pair(&ends, candidates[0].values, writer);
         for unused in &candidates[1..] {
             writer.warn(format!(
-                "{}: its round trips from {} to {} are not used, because that pair is measured \
-                 already",
+                "{}: its round trips from {} to {} are not used, because that pair was already \
+                 measured",
                 unused.source.name(),
                 ends.from,
                 ends.to
@@ -68,7 +67,7 @@ fn write_pair(ends: &Ends, values: &Distribution, writer: &mut Writer) {
         let mut description = values.describe(Unit::Nanoseconds);
         if let Some(median) = values.quantile(0.5) {
             let jitter = Unit::Nanoseconds.format((median - values.least()) / 2.0);
-            description += &format!("; jitter of a message: median {jitter}");
+            description += &format!("; one-way jitter: median {jitter}");
         }
         writer.comment(description);
     }
@@ -76,7 +75,7 @@ fn write_pair(ends: &Ends, values: &Distribution, writer: &mut Writer) {
     let key = format!("{}.{}", quoted(&ends.from), quoted(&ends.to));
     let Some(assignment) = values.assignment(&key, Unit::Nanoseconds) else {
         writer.warn(format!(
-            "the percentiles from {} to {} form no distribution, and are not used",
+            "the percentiles from {} to {} do not form a distribution and are not used",
             ends.from, ends.to
         ));
         return;

@@ -136,11 +136,11 @@ impl Candidate<'_> {
     fn write_comments(&self, location: Option<&str>, writer: &mut Writer) {
         writer.comment(self.describe(location));
         if self.times.kind == TimeKind::Client {
-            writer.comment("A client measured this, so a round trip is in it.");
+            writer.comment("A client measured this, so it includes a round trip.");
         }
         if let Some(nanos) = self.source.measured.network_time {
             let time = Unit::Nanoseconds.format(nanos);
-            writer.comment(format!("Below, it is subtracted: {time}."));
+            writer.comment(format!("It is subtracted below: {time}."));
         }
     }
 }

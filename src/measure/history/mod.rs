@@ -1,7 +1,7 @@
 //! A history of operations, as `edgelag history export` and `edgelag probe` write it.
 //!
 //! One missing row can hide a stale read or feign one. So a line that cannot be read is never
-//! skipped: the whole file is refused.
+//! skipped: the whole file is rejected.
 
 mod rows;
 mod versions;
@@ -45,14 +45,14 @@ pub struct Record {
     pub(crate) version: Option<u64>,
     /// Start in nanoseconds.
     pub start: i64,
-    /// End in nanoseconds; [`Record::NEVER`] without an answer.
+    /// End in nanoseconds; [`Record::NEVER`] without a response.
     pub(crate) end: i64,
-    /// Whether it is a read with an answer, or a write that has not certainly failed.
+    /// Whether it is a read with a response, or a write that has not certainly failed.
     has_effect: bool,
 }
 
 impl Record {
-    /// The end of an operation without an answer. Such a write can take effect at any time after
+    /// The end of an operation without a response. Such a write can take effect at any time after
     /// its start, or never.
     pub(crate) const NEVER: i64 = i64::MAX;
 
@@ -78,11 +78,11 @@ pub struct HistoryError {
 
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 enum Problem {
-    #[error("it is not text in UTF-8")]
+    #[error("it is not valid UTF-8")]
     Encoding,
     #[error("it is longer than {} MiB", rows::MAX_LINE_BYTES >> 20)]
     LongLine,
-    #[error("a quote is not closed in this line")]
+    #[error("unclosed quote")]
     OpenQuote,
     #[error("the column `{0}` is missing")]
     MissingColumn(&'static str),
@@ -92,19 +92,19 @@ enum Problem {
     FieldCount { fields: usize, columns: usize },
     #[error("`op` must be read, write or delete")]
     Op,
-    #[error("`start_ns` must be a whole number")]
+    #[error("`start_ns` must be an integer")]
     Start,
-    #[error("`end_ns` must be a whole number, at least `start_ns`")]
+    #[error("`end_ns` must be an integer, at least `start_ns`")]
     End,
     #[error("`ok` must be ok, fail or info")]
     Status,
-    #[error("`version` must be a whole number from 0, or empty")]
+    #[error("`version` must be a non-negative integer or empty")]
     Version,
-    #[error("version {version} has another value in line {other_line}")]
+    #[error("version {version} has a different value on line {other_line}")]
     TwoValues { version: u64, other_line: u64 },
     #[error("line {other_line} writes version {version} too; keep only one row")]
     TwoWrites { version: u64, other_line: u64 },
-    #[error("more than ten million operations; a part of them is enough")]
+    #[error("more than ten million operations; use a shorter history")]
     TooManyOperations,
 }
 
@@ -133,7 +133,7 @@ pub struct SkippedRows {
 enum SkipReason {
     /// The line is empty.
     Empty,
-    /// The operation has failed, or has no answer.
+    /// The operation has failed, or has no response.
     Unsuccessful,
 }
 

@@ -61,7 +61,7 @@ pub(super) enum Status {
     Ok,
     /// It certainly had no effect.
     Fail,
-    /// It has no answer.
+    /// It has no response.
     Info,
 }
 

@@ -37,8 +37,7 @@ pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measured: &mut M
     let reads: f64 = by_location.values().map(|lookups| lookups.reads).sum();
     let hits: f64 = by_location.values().map(|lookups| lookups.hits).sum();
     measured.note(format!(
-        "a cache answered {:.1}% of the reads; the rates include them, but the times of the store \
-         do not",
+        "a cache served {:.1}% of the reads; the rates include them, but service times do not",
         hits / reads * 100.0
     ));
 

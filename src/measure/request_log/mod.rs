@@ -27,7 +27,7 @@ pub(crate) struct Request<Name> {
     /// Where it comes from.
     pub(crate) location_name: Option<Name>,
     pub(crate) key: Option<Name>,
-    /// The size of the answer.
+    /// The size of the response.
     pub(crate) bytes: Option<f64>,
     /// How long it took, in nanoseconds.
     pub(crate) time: Option<f64>,
@@ -53,9 +53,9 @@ impl<Name> Request<Name> {
 /// Who has recorded the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Recorder {
-    /// The store, or a server before it. Places are those of its clients.
+    /// The store, or a server before it. Locations are those of its clients.
     Server,
-    /// The edge locations of a CDN, which are the places. A miss includes the way to the store.
+    /// The edge locations of a CDN, which are the locations. A miss includes the way to the store.
     Edge,
     /// The clients themselves.
     Client,
@@ -202,7 +202,7 @@ impl RequestLog {
             .map(|location_name| self.aliases[location_name].as_str())
     }
 
-    /// Where a request was measured, if the log has several such places.
+    /// Where a request was measured, if the log has several such locations.
     fn measured_at(&self, entry: &Entry) -> Option<&str> {
         match self.recorder {
             Recorder::Edge => self.location_of(entry),
@@ -242,8 +242,8 @@ impl RequestLog {
         traffic
     }
 
-    /// All rates are means over the whole period, which is wrong for a place whose files cover only
-    /// a part of it. The log cannot tell that from users who come and go.
+    /// All rates are means over the whole period, which is wrong for a location whose files cover
+    /// only a part of it. The log cannot tell that from users who come and go.
     fn describe_absences(&self, period: &Period) -> Option<String> {
         /// Smaller senders are single users.
         const MIN_SHARE_OF_REQUESTS: f64 = 0.05;
@@ -282,8 +282,8 @@ impl RequestLog {
             return None;
         }
         Some(format!(
-            "some locations have requests in only part of the log, but rates are means over all of \
-             it: {}",
+            "some locations have requests in only part of the log, but rates are averaged over \
+             all of it: {}",
             rates.join(", ")
         ))
     }
@@ -296,7 +296,7 @@ impl RequestLog {
         uses
     }
 
-    /// Only the answer to a read contains a value.
+    /// Only the response to a read contains a value.
     fn sizes(&self) -> Option<Distribution> {
         let sizes = self
             .entries

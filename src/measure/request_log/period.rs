@@ -28,7 +28,7 @@ pub(super) fn hour_of_day(at: f64) -> usize {
     (at / HOUR) as usize % HOURS_PER_DAY
 }
 
-/// The stretches of a log between its gaps, in seconds.
+/// The segments of a log between its gaps, in seconds.
 pub(super) struct Period {
     /// In ascending order; at least one.
     stretches: Vec<Stretch>,
@@ -38,7 +38,7 @@ pub(super) struct Period {
 
 struct Stretch {
     time: Range<f64>,
-    /// The length of all earlier stretches.
+    /// The length of all earlier segments.
     recorded_before: f64,
 }
 
@@ -115,7 +115,7 @@ impl Period {
 
         let with_gaps = self.last().time.end - self.stretches[0].time.start;
         Some(format!(
-            "the log has {} without requests, {} in all, which the rates leave out: {}/s instead \
+            "the log has {} without requests, {} in all, which the rates exclude: {}/s instead \
              of {}/s",
             pluralize(gaps, "gap"),
             Duration::from_nanos_f64((with_gaps - self.seconds()).round() * 1e9),

@@ -39,7 +39,7 @@ pub(super) fn add_service_times(log: &RequestLog, period: &Period, measured: &mu
     if log.recorder == Recorder::Client && is_saturated(&requests) {
         measured.warn(format!(
             "the server was saturated: after the first requests, all had to wait. Their times are \
-             left out. It serves {:.0}/s; measure again with fewer workers",
+             excluded. It serves {:.0}/s; measure again with fewer workers",
             log.entries.len() as f64 / period.seconds()
         ));
         return;
@@ -77,7 +77,7 @@ fn with_times<'l>(
 
     if without_time > 0 && !requests.is_empty() {
         measured.leave_out(format!(
-            "{without_time} of {} answered requests have no time",
+            "{without_time} of {} successful requests have no time",
             without_time + requests.len()
         ));
     }
@@ -124,14 +124,14 @@ fn keep_nearest_edge(log: &RequestLog, requests: &mut Vec<Timed>, measured: &mut
         .filter_map(|(location_name, times)| Some((location_name, median(times)?)))
         .min_by(|(_, a), (_, b)| a.total_cmp(b));
     let Some((location_name, _)) = nearest else {
-        measured.warn("the times of the store are too long by the round trip from the edge");
+        measured.warn("service times are inflated by the round trip from the edge");
         return;
     };
 
     requests.retain(|request| request.entry.location_name == Some(location_name));
     measured.warn(format!(
-        "the times of the store are those of the misses at {}, where they are fastest; they are \
-         too long by the round trip from there",
+        "service times come from misses at {}, where they are fastest; they are inflated by the \
+         round trip from there",
         log.aliases[location_name]
     ));
 }

@@ -23,6 +23,6 @@ pub(crate) fn slow_windows(medians: &[Option<f64>]) -> usize {
 /// The warning about a warm-up of this length.
 pub(crate) fn warning(seconds: f64) -> String {
     format!(
-        "the first {seconds:.0} s were slower than the rest (warm-up); their times are left out"
+        "the first {seconds:.0} s were slower than the rest (warm-up); their times are excluded"
     )
 }

@@ -125,7 +125,7 @@ pub(crate) struct Row<'r> {
 }
 
 impl<'r> Row<'r> {
-    /// Refuses a row of another length, whose fields may be in the wrong columns.
+    /// Rejects a row of another length, whose fields may be in the wrong columns.
     pub(crate) fn new(columns: &'r StringRecord, fields: &'r StringRecord) -> Result<Self, Skip> {
         if fields.len() != columns.len() {
             return Err(Skip::unreadable(format!(

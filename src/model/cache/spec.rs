@@ -24,10 +24,10 @@ pub struct TierSpec {
     /// `sliding_ttl` ends an entry.
     #[serde(default = "Ttl::omitted")]
     pub ttl: Ttl,
-    /// Sliding TTL: an entry is removed when nobody has asked for it for this long, as with
+    /// Sliding TTL: an entry is removed after this long without a request, as with
     /// `expireAfterAccess` or `max-idle`. `ttl` still limits its age. Default none.
     pub sliding_ttl: Option<Duration>,
-    /// Whether an entry expires no later than the entry of the next tier that it was fetched from,
+    /// Whether an entry expires no later than the upstream entry it was fetched from,
     /// as in DNS; default false.
     #[serde(default)]
     pub ttl_capped: bool,
@@ -51,8 +51,8 @@ pub struct TierSpec {
     /// default 0s, no refresh.
     #[serde(default)]
     pub refresh_ahead: Duration,
-    /// Polling: a timer with this interval makes each cache fetch all its entries again, whether or
-    /// not anybody reads them. Each cache has its own phase. Default none.
+    /// Polling: each cache refetches all its entries at this interval, whether or not they are
+    /// read. Each cache has its own phase. Default none.
     pub refresh_every: Option<Duration>,
     /// For this long after expiry, an entry is still served while a background fetch refreshes it;
     /// default 0s.
@@ -77,8 +77,8 @@ pub struct TierSpec {
     /// Edge and upper caches only: maximum number of requests that wait for a server at each
     /// location. Further requests are rejected. Requires `servers`. Unlimited by default.
     pub queue: Option<Spanned<u32>>,
-    /// Local and edge caches only: probability that a write stores its value in the cache that it
-    /// passes; default 0.
+    /// Local and edge caches only: probability that a write stores its value in the cache it passes
+    /// through; default 0.
     #[serde(default)]
     pub write_through: Probability,
     /// Invalidation: purge messages after writes that remove cached entries; default none.
@@ -183,7 +183,7 @@ pub enum PurgeBy {
     #[default]
     Key,
     /// The entries of all keys that have the same tag as the written key. The value is the number
-    /// of tags, 1 or more. Keys are assigned to tags in turn, so the most popular keys have
+    /// of tags, 1 or more. Keys are assigned to tags round-robin, so the most popular keys have
     /// different tags.
     Tags(u32),
 }

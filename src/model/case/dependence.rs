@@ -113,13 +113,14 @@ impl Dependence {
                  trace",
             ),
             Dependence::ClosedLoop => (
-                "waits for each answer, so its rate depends on the latencies of all keys",
-                "set the rate with `arrivals.poisson`; slow answers then no longer reduce the load",
+                "waits for each response, so its rate depends on the latencies of all keys",
+                "set the rate with `arrivals.poisson`; slow responses then no longer reduce the \
+                 load",
             ),
             Dependence::SeveralKeys => (
                 "requests several keys at once, and waits for the slowest",
-                "request one key at a time, at a rate that is as many times higher; hits and stale \
-                 reads stay the same, but latencies are those of single keys",
+                "request one key at a time, at a proportionally higher rate; hits and stale reads \
+                 stay the same, but latencies are per key",
             ),
             Dependence::ShuffledItems => (
                 "shuffles keys that belong together in flows or partitions",
@@ -143,7 +144,7 @@ impl Dependence {
                 "set `token.covers = \"key\"`; a read then waits only for the writes of its key",
             ),
             Dependence::RetryBudget => (
-                "has a budget for the retries of all keys",
+                "shares a retry budget across all keys",
                 "remove `retries.budget`; an outage then causes more retries",
             ),
             Dependence::Tags => (
@@ -151,7 +152,7 @@ impl Dependence {
                 "set `purge.by = \"key\"`; more reads then hit",
             ),
             Dependence::SharedConfirmations => (
-                "lets the reads of all keys share confirmations of the leader",
+                "batches leader confirmations across all keys",
                 "set `reads = \"lease\"`; reads stay fresh, but save one to two round trips to a \
                  majority",
             ),
@@ -166,44 +167,44 @@ impl Dependence {
             ),
             Dependence::MessageOrder => (
                 "sends writes in order over a lossy link, where a lost write holds up all keys",
-                "replace the loss by a fault that slows the link; delays then do not vary",
+                "replace the loss with a fault that slows the link; delays then do not vary",
             ),
             Dependence::GroupedMessages => (
-                "passes on writes in order, over links whose jitter is large beside their delay",
+                "forwards writes in order over links with high jitter relative to their delay",
                 "set `network.jitter` to a constant, such as the p99 of the jitter; writes then no \
                  longer wait for slow ones before them",
             ),
             Dependence::HybridClocks => (
-                "has hybrid clocks that are so wrong that the writes of all keys advance them",
-                "use `conflicts.clock`; more writes then lose against older ones",
+                "has hybrid clocks so skewed that writes to any key advance them",
+                "use `conflicts.clock`; more writes then lose to older ones",
             ),
             Dependence::UseCounts => (
                 "evicts by a policy that depends on the very next miss of any key",
-                "set `eviction = \"s3-fifo\"` or `\"lru\"`; hits then differ by some points",
+                "set `eviction = \"s3-fifo\"` or `\"lru\"`; the hit ratio then differs by a few \
+                 points",
             ),
             Dependence::Sessions => (
-                "has sessions, whose guarantees are judged by all reads since the start",
+                "has sessions, whose guarantees are checked against all reads since the start",
                 "remove `sessions`, and test the guarantees with a shorter duration",
             ),
             Dependence::WritesOnMiss => (
                 "writes after a miss, so any read can change the store",
-                "replace `write_on_miss` by `writes` with `expires`; their rate is then fixed",
+                "replace `write_on_miss` with `writes` with `expires`; their rate is then fixed",
             ),
             Dependence::Steps => (
                 "has flows, in which even a hit leads to a write or to another cache",
-                "give most of the reads to clients without steps; only the others then count as \
-                 flows",
+                "move most reads to clients without steps; only the others then count as flows",
             ),
             Dependence::HedgedReads => (
                 "hedges reads, so even a quick one can change later ones",
                 "remove `hedge`; the slowest reads then take longer",
             ),
             Dependence::MeasuredHedges => (
-                "hedges after a quantile of the latencies of all reads",
+                "hedges after a latency quantile across all reads",
                 "set `hedge` to a time; it then no longer follows the latencies",
             ),
             Dependence::AccessDelay => (
-                "has reads that a purge can overtake on their way",
+                "has reads that a purge can overtake in flight",
                 "remove `access`; latencies then start at the location",
             ),
             Dependence::ReadRepair => (
@@ -220,8 +221,8 @@ impl Dependence {
             ),
             Dependence::LastingGaps => (
                 "has replicas that lack a write until its key is used again",
-                "send writes to all replicas, and add `hints` or a queue of repairs; fewer reads \
-                 are then stale",
+                "send writes to all replicas, and add `hints` or a repair queue; fewer reads are \
+                 then stale",
             ),
             Dependence::ForgottenDeletes => (
                 "forgets deletes, so values can return at any later time",
@@ -232,7 +233,7 @@ impl Dependence {
                 "give each fault a time with `at`; results then hold for that many faults",
             ),
             Dependence::AbsentValues => (
-                "has values that expire, whose share depends on the day at their home",
+                "has expiring values whose share depends on the daily cycle at their home",
                 "remove `expires`; values then stay until they are deleted",
             ),
             Dependence::LostDisks => (
@@ -240,8 +241,8 @@ impl Dependence {
                 "keep the disks; no write is then lost with them",
             ),
             Dependence::EvictionHistory => (
-                "has caches whose evictions depend on reads of long ago",
-                "set `eviction = \"lru\"`; hits then differ by some points",
+                "has caches whose evictions depend on much earlier reads",
+                "set `eviction = \"lru\"`; the hit ratio then differs by a few points",
             ),
         };
         Explanation { predicate, fix }

@@ -32,7 +32,7 @@ edgelag_base::named! {
         TooOld = "too_old",
         /// A read did not find what the flow itself had written.
         ReadYourWrites = "read_your_writes",
-        /// An operation got no answer.
+        /// An operation got no response.
         Error = "error",
     }
 }
@@ -201,7 +201,7 @@ impl Case {
             .collect()
     }
 
-    /// Whether anything in the case can break a flow for this cause.
+    /// Whether anything in the case can make a flow fail for this cause.
     pub fn can_fail(&self, flow: &Flow, cause: FlowFailure) -> bool {
         flow.steps
             .iter()

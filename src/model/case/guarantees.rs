@@ -155,7 +155,7 @@ impl Case {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
 
-        // A write that a replica or a quota refuses may be refused again, or never be repeated.
+        // A write that a replica or a quota rejects may be rejected again, or never be retried.
         let mut stations = self.stations.iter().filter(|it| it.serves(index));
         let has_full_queues = stations.any(|station| station.queue.is_some());
         let is_fed = namespace.change_stream.is_some();

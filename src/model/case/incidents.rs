@@ -100,7 +100,7 @@ pub enum UnknownPhase {
     },
     /// The case has more than `Case::MAX_NAMED_INCIDENTS` names.
     #[error(
-        "with more than {} faults and peaks, only all of them together have results",
+        "with more than {} faults and peaks, only combined results are available",
         Case::MAX_NAMED_INCIDENTS
     )]
     TooManyIncidents,

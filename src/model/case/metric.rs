@@ -5,7 +5,7 @@ use super::{
 };
 use crate::workload::OpKind;
 
-/// The kinds of operations that count as *writes* in figures.
+/// The kinds of operations that count as *writes* in metrics.
 pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
 
 /// A number that describes how a case does.
@@ -13,15 +13,15 @@ pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Del
 pub enum Metric {
     /// The share of acknowledged writes that are lost with a replica, or to a wrong clock.
     LostWrites,
-    /// The share of reads without an answer.
+    /// The share of reads without a response.
     ReadErrorRate,
-    /// The share of writes, updates and deletes without an answer.
+    /// The share of writes, updates and deletes without a response.
     WriteErrorRate,
-    /// The longest time for which the reads or the writes of a city got no answer.
+    /// The longest time for which the reads or the writes of a location got no response.
     LongestOutage,
     /// The utilization of the busiest servers at their busiest time.
     Utilization,
-    /// The share of flows that break.
+    /// The share of flows that fail.
     FlowFailures,
     /// The share of answered reads that are stale.
     StaleRate,
@@ -29,7 +29,7 @@ pub enum Metric {
     Staleness(Stat),
     /// The share of committed updates that another update undid.
     LostUpdates,
-    /// A statistic of the time of whole, unbroken flows.
+    /// A statistic of the time of successful flows.
     FlowTime(Stat),
     /// The mean number of times that a successful flow repeats a step.
     FlowRetries,
@@ -54,7 +54,7 @@ pub enum Metric {
     Other(Measure),
 }
 
-/// The unit of a figure.
+/// The unit of a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Unit {
     /// A number from 0 to 1, shown in percent.
@@ -140,7 +140,7 @@ impl Metric {
         Metric::Throughput,
     ];
 
-    /// The figures of all metrics, in the order of their table.
+    /// All metrics, in table order.
     pub fn all() -> impl Iterator<Item = Metric> {
         METRICS.iter().flat_map(Metric::from_metric)
     }
@@ -169,7 +169,7 @@ impl Metric {
         metrics
     }
 
-    /// The figure that shows a measure; see [`Metric::Other`] for its operation.
+    /// The metric that shows a measure; see [`Metric::Other`] for its operation.
     pub fn from_measure(measure: Measure) -> Metric {
         let measures = Metric::Other(measure).measures();
         let measure = if let [only] = measures[..] {
@@ -235,7 +235,7 @@ impl Metric {
         }
     }
 
-    /// The name for people of its metric and its operations, such as `read latency`.
+    /// The display name of its metric and its operations, such as `read latency`.
     pub fn label_without_stat(self) -> String {
         let measures = self.measures();
         let metric = measures[0].definition();
@@ -290,7 +290,7 @@ impl Metric {
         }
     }
 
-    /// The first of [`Metric::measures`]. It determines the unit, and where the figure is known.
+    /// The first of [`Metric::measures`]. It determines the unit, and where the metric is known.
     pub fn main_measure(self) -> Measure {
         self.measures()[0]
     }
@@ -385,7 +385,7 @@ impl Metric {
         self.main_measure().definition().is_of_flows
     }
 
-    /// Whether it is the share of broken flows, or of those with one cause.
+    /// Whether it is the share of failed flows, or of those with one cause.
     pub fn counts_failed_flows(self) -> bool {
         self.is_of_flows() && self.unit() == Unit::Share
     }

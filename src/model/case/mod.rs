@@ -117,7 +117,7 @@ pub struct Case {
     pub capacities: Vec<Option<Capacity>>,
     /// The limits that the results must meet.
     pub thresholds: Vec<Threshold>,
-    /// What decides among the cases that meet their thresholds; the same in all cases of a
+    /// What ranks the cases that pass their thresholds; the same in all cases of a
     /// scenario.
     pub objective: Option<Objective>,
     /// The metrics that the summary leads with, after those of the objective and the thresholds.

@@ -69,7 +69,7 @@ pub struct Namespace {
     pub price: Option<Price>,
     /// Whether any fault or replica outage affects it.
     pub has_faults: bool,
-    /// Whether an operation may end without an answer, for any reason.
+    /// Whether an operation may end without a response, for any reason.
     pub may_fail: bool,
 }
 
@@ -286,15 +286,15 @@ impl VisibilityPlan {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SystemLimits {
-    /// Maximum size of all values together, such as `"5MB"`; default unlimited.
+    /// Maximum total size of all values, such as `"5MB"`; default unlimited.
     pub data: Option<Bytes>,
     /// Maximum size of a value; default unlimited.
     pub value: Option<Bytes>,
     /// Maximum number of keys; default unlimited.
     pub keys: Option<u64>,
-    /// Maximum rate of writes, updates and deletes of all clients together; default unlimited.
+    /// Maximum rate of writes, updates and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
-    /// Minimum TTL of edge caches, and in the column `ttl` of traces; default none.
+    /// Minimum TTL of edge caches, and in the `ttl` column of traces; default none.
     pub min_ttl: Option<Duration>,
     /// Minimum time after which a written value expires (`expires` of clients and traces); default
     /// none.
@@ -314,7 +314,7 @@ pub enum Adjustable {
     Ttl,
     /// Whether reads use the caches at all.
     Bypass,
-    /// The other rules of caches: the upper tier, "not found", coalescing, and expired entries.
+    /// Other cache settings: the upper tier, "not found", coalescing, and expired entries.
     Caching,
     /// Whether and how writes purge the caches.
     Purge,

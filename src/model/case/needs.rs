@@ -58,7 +58,7 @@ pub(super) enum Disturbance {
     Bursts,
 }
 
-/// The needs of clients whose later requests depend on when an answer arrives.
+/// The needs of clients whose later requests depend on when a response arrives.
 const REACTS_TO_LATENCY: &[Need] = &[TimeOrder, KeysTogether];
 
 /// The needs of a case, or of a part of it. `|=` adds those of another part.
@@ -645,7 +645,7 @@ impl Needs {
             needs.depend_on(Dependence::Steps);
             needs.disturb(Irregularity, "flows");
         }
-        // An answer stops a timer, or ends the step of a flow.
+        // A response stops a timer, or ends the step of a flow.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
             needs.add(REACTS_TO_LATENCY);
         }
@@ -729,7 +729,7 @@ impl Needs {
             primary_after_write,
             route_change,
             sticky,
-            // Each operation draws its user, which depends on no answer.
+            // Each operation draws its user, which does not depend on any response.
             users: _,
         } = sessions;
 
@@ -742,7 +742,7 @@ impl Needs {
             needs.depend_on(Dependence::StickyRoutes);
         }
 
-        // The way of a read depends on the answers that its user has when it reaches its location.
+        // A read's route depends on the responses that its user has when it reaches its location.
         if primary_after_write.is_some() {
             needs.depend_on(Dependence::PrimaryAfterWrite);
         }
@@ -758,7 +758,7 @@ impl Needs {
         } = token;
 
         let mut needs = Needs::default();
-        // Each answer can change the token of its user.
+        // Each response can change its user's token.
         needs.add(&[KeysTogether]);
         if *covers == TokenScope::Log {
             needs.depend_on(Dependence::LogToken);

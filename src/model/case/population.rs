@@ -49,7 +49,7 @@ pub struct Population {
     pub token: Option<Token>,
     /// How failed operations are retried, if at all.
     pub retries: Option<Retries>,
-    /// How long they wait for an answer; without limit if `None`.
+    /// How long they wait for a response; without limit if `None`.
     pub timeout: Option<Duration>,
     /// When they send a second request for a slow read, if at all.
     pub hedge: Option<Hedge>,
@@ -64,7 +64,7 @@ impl Population {
         }
     }
 
-    /// Whether they start their next operation only after the answer to the last one.
+    /// Whether they start their next operation only after the response to the last one.
     pub fn has_closed_loop(&self) -> bool {
         self.streams.iter().any(Stream::is_closed_loop)
     }

@@ -17,7 +17,7 @@ pub struct UserSessions {
     pub route_change: Probability,
     /// Whether the user then stays at that location.
     pub sticky: bool,
-    /// For how long after the answer to a user's write the leader answers all reads of that user,
+    /// How long after the response to a user's write the leader serves all reads of that user,
     /// past the caches; never if `None`.
     pub primary_after_write: Option<Duration>,
 }
@@ -37,7 +37,7 @@ impl UserSessions {
 pub struct Token {
     /// What happens to a read at a replica that is behind the token.
     pub when_behind: WhenBehind,
-    /// Time after which such a read fails, from its arrival at the replica; none by default.
+    /// Timeout for such a read, measured from its arrival at the replica; none by default.
     pub timeout: Option<Duration>,
     /// Which reads the token applies to at a follower; default `log`.
     #[serde(default)]
@@ -55,7 +55,7 @@ pub enum TokenScope {
     Key,
 }
 
-/// What happens to a read at a replica that is behind the token of its user.
+/// What happens to a read at a replica that is behind the user's token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum WhenBehind {

@@ -2,7 +2,7 @@
 
 use super::Metric;
 
-/// A figure with the part of a case for which it is taken.
+/// A metric and the part of a case that it covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Selection {
     /// What is measured.
@@ -10,7 +10,7 @@ pub struct Selection {
     /// The name of a namespace. Without one, the worst namespace counts; costs and traffic are
     /// added.
     pub namespace: Option<String>,
-    /// For a figure of flows, the name of a client with steps. Without one, the worst flow counts.
+    /// For a flow metric, the name of a client with steps. Without one, the worst flow counts.
     pub flow: Option<String>,
     /// Where it is measured.
     pub locations: LocationFilter,
@@ -18,7 +18,7 @@ pub struct Selection {
     pub period: Period,
 }
 
-/// The locations for which a figure is taken. For the load of servers, they are sites.
+/// The locations that a metric covers. For the load of servers, they are sites.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum LocationFilter {
     /// The operations of all locations form one sample.
@@ -31,7 +31,7 @@ pub enum LocationFilter {
     Side(Vec<String>),
 }
 
-/// The time for which a figure is taken. An *incident* is a fault at a fixed time, or a peak of
+/// The time that a metric covers. An *incident* is a fault at a fixed time, or a peak of
 /// traffic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Period {
@@ -51,7 +51,7 @@ pub enum Period {
 }
 
 impl Selection {
-    /// The figure of a whole case, in its usual period.
+    /// The metric of a whole case, in its usual period.
     pub fn new(metric: Metric) -> Selection {
         Selection {
             metric,
@@ -126,7 +126,7 @@ impl From<&Selection> for Selection {
     }
 }
 
-/// A limit on one figure.
+/// A limit on one metric.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Threshold {
     /// The threshold as the user wrote it, with single spaces. Several thresholds can share a text:
@@ -136,7 +136,7 @@ pub struct Threshold {
     pub selection: Selection,
     /// How the value must compare with the limit.
     pub operator: Operator,
-    /// The right side of the comparison, in the unit of the figure.
+    /// The right side of the comparison, in the unit of the metric.
     pub limit: f64,
 }
 
@@ -191,10 +191,10 @@ impl Operator {
     }
 }
 
-/// The figure that decides among the cases that meet their thresholds.
+/// The metric that ranks the cases that pass their thresholds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Objective {
-    /// The figure as the user wrote it.
+    /// The metric as the user wrote it.
     pub text: String,
     /// What is optimized.
     pub selection: Selection,

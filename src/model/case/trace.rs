@@ -61,7 +61,7 @@ impl Trace {
     }
 
     /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
-    /// the trace as broken.
+    /// the trace as unreadable.
     pub fn open(&self) -> Option<TraceRows> {
         match TraceRows::open(&self.source, &self.reader) {
             Ok(rows) => Some(rows),
@@ -77,7 +77,7 @@ impl Trace {
         self.read_error.get_or_init(|| reason);
     }
 
-    /// The reason given to [`Trace::mark_unreadable`]; `None` if the trace is intact.
+    /// The reason given to [`Trace::mark_unreadable`]; `None` if the trace is readable.
     pub fn read_error(&self) -> Option<&str> {
         self.read_error.get().map(String::as_str)
     }

@@ -9,7 +9,8 @@ use edgelag_base::{Duration, LocationIx, Problem, RngStream, Time};
 
 use super::ConflictsSpec;
 
-/// Errors of the clocks that stamp writes. Each location draws its own clock error in each trial.
+/// Skew and drift of the clocks that timestamp writes. Each location draws its own clock error in
+/// each trial.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClockSpec {
@@ -18,7 +19,7 @@ pub struct ClockSpec {
     /// Standard deviation of the clock drift in parts per million; 0 to 1,000, default 0.
     #[serde(default)]
     pub(crate) drift_ppm: DriftPpm,
-    /// Which clock stamps a write: the coordinator's (default) or the client's.
+    /// Which clock timestamps a write: the coordinator's (default) or the client's.
     #[serde(default)]
     pub(crate) whose: StampClock,
 }
@@ -47,7 +48,7 @@ pub(crate) enum Skew {
     Uniform(Duration),
 }
 
-/// Which clock stamps a write.
+/// Which clock timestamps a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum StampClock {

@@ -59,7 +59,7 @@ fn bounded_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u8, D::Er
             "`retries` must be a whole number from 0 to {}",
             Retries::MAX
         );
-        let help = "retries must end; to try for longer, raise `backoff` and `longest`";
+        let help = "retries must be bounded; to keep trying longer, raise `backoff` and `longest`";
         D::Error::custom(Problem::new(message).help(help))
     })
 }
@@ -84,7 +84,7 @@ impl Retries {
     }
 }
 
-/// By how much the waits between attempts vary.
+/// How much the backoff varies.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(
     untagged,
@@ -112,7 +112,7 @@ impl Jitter {
     }
 }
 
-/// How the waits between attempts grow.
+/// How the backoff grows between attempts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Growth {

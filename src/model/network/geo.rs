@@ -6,7 +6,7 @@
 //! measurements of two clouds (2026; see the page Network of the guide).
 //!
 //! On these two clouds, the estimate is within 7% of the measurement for half of all pairs, and
-//! within 22% for nine tenths. On clouds that were not used for the fit, these figures are 6 to 7
+//! within 22% for nine tenths. On clouds that were not used for the fit, these errors are 6 to 7
 //! % and 12 to 21%. For comparison, two providers differ by 5.5 to 7.7% in the median between the
 //! same two cities.
 //!

@@ -13,13 +13,13 @@ use super::PriceSpec;
 pub struct PriceList {
     /// One line that describes the product.
     pub about: String,
-    /// Source of the figures.
+    /// Source of the prices.
     pub source: String,
     /// Date on which the source showed them.
     pub date: String,
     /// How the provider bills, and what the list omits.
     pub notes: Vec<String>,
-    /// The figures, as a scenario would write them.
+    /// The prices, as a scenario would write them.
     pub price: PriceSpec,
     /// What the product costs in each of these built-in locations, in any unit. The prices of the
     /// list are those of the first one.

@@ -22,7 +22,7 @@ edgelag_base::named! {
         OriginRequests = "origin_requests",
         /// Bytes that the replicas returned for these reads.
         OriginBytes = "origin_bytes",
-        /// Bytes of the values in responses to clients.
+        /// Egress: value bytes returned to clients.
         Egress = "egress",
         /// Bytes of written values that are sent to replicas in other regions.
         Transfer = "transfer",

@@ -30,7 +30,7 @@ pub struct PriceSpec {
     pub(crate) origin_requests: Option<RequestPrice>,
     /// Bytes that the replicas returned for these reads.
     pub(crate) origin_bytes: Option<VolumePrice>,
-    /// Bytes of the values in responses to clients.
+    /// Egress: value bytes returned to clients.
     pub(crate) egress: Option<VolumePrice>,
     /// Bytes of written values that are sent to replicas in other regions, once to each region.
     /// Locations within 100 km of each other are one region.
@@ -56,7 +56,7 @@ impl TryFrom<f64> for Money {
     fn try_from(dollars: f64) -> Result<Money, Problem> {
         if !(0.0..=1e9).contains(&dollars) {
             return Err(Problem::new(format!("`{dollars}` is not a price"))
-                .help("write US dollars, 0 or more, such as 0.50"));
+                .help("use a non-negative amount in US dollars, such as 0.50"));
         }
         Ok(Money(dollars))
     }

@@ -43,15 +43,15 @@ pub struct ConsensusSpec {
     #[serde(default)]
     pub(crate) witnesses: Vec<String>,
     /// Locations of members that only vote in elections, as in MongoDB. Arbiters store nothing, so
-    /// the other voters must form a write's majority. If they are too few, all of them must
+    /// the other voters must form a write's majority. If there are too few, all of them must
     /// acknowledge it.
     #[serde(default)]
     pub(crate) arbiters: Vec<String>,
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
     #[serde(default)]
     pub(crate) learners: Vec<String>,
-    /// Election timeout; default 1s. A replica starts an election after one to two times this time
-    /// without contact to the leader.
+    /// Election timeout; default 1s. A replica starts an election after one to two timeouts without
+    /// hearing from the leader.
     #[serde(default = "defaults::seconds::<1>")]
     pub(crate) election_timeout: Duration,
     /// Leader lease: how long the leader may answer reads alone after its last contact with a
@@ -62,12 +62,13 @@ pub struct ConsensusSpec {
     /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
     pub(crate) commit_notice: Duration,
-    /// Time a write waits after its majority acknowledgment, as the commit wait of Spanner;
+    /// Time a write waits after its majority acknowledgment, like commit wait in Spanner;
     /// default 0s.
     #[serde(default)]
     pub(crate) commit_wait: Duration,
     /// Replication lag: delay before a follower receives a write or the notice of its commit, in
-    /// addition to the network delay; default none. It has this distribution at any rate of writes.
+    /// addition to the network delay; default none. The distribution is independent of the write
+    /// rate.
     pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
     /// vote does not wait for this.
@@ -75,8 +76,8 @@ pub struct ConsensusSpec {
     /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
-    /// Whether members serve a write before they know of its commit, as with the read concern
-    /// "local" of MongoDB; default false. Needs `reads = "local"`, or `"lease"`, which is then no
+    /// Whether members serve a write before they know it has committed, as with read concern
+    /// "local" in MongoDB; default false. Needs `reads = "local"`, or `"lease"`, which is then no
     /// longer linearizable. Members roll back the writes that a newly elected leader lacks.
     #[serde(default)]
     pub(crate) uncommitted_reads: bool,
@@ -97,7 +98,7 @@ pub enum ConsensusRead {
     ReadIndex,
     /// By the leader, after a majority has the read in its log. Linearizable.
     Log,
-    /// By the nearest replica, as with `sync` in ZooKeeper. The replica asks the leader what has
+    /// By the nearest replica, as with Raft's read index. The replica asks the leader what has
     /// committed, and answers when it has applied all of that. The leader needs a valid lease.
     /// Linearizable.
     Follower,
@@ -357,7 +358,7 @@ impl Consensus {
         placement.nearest[from]
             .chunk_by(|&a, &b| placement.rank(from, a) == placement.rank(from, b))
             .find(|group| group.iter().any(|&replica| self.has_data(replica)))
-            .expect("the initial leader is no witness")
+            .expect("the initial leader is not a witness")
     }
 
     fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {

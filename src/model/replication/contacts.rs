@@ -23,7 +23,7 @@ pub struct ContactsSpec {
     /// Number of random other replicas per contact, from 1; default 1.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub(crate) fan_out: u16,
-    /// Direction of the data: `push`, `pull` or `both` (default).
+    /// Direction of data transfer: `push`, `pull` or `both` (default).
     #[serde(default)]
     pub(crate) direction: Direction,
     /// When in each interval a replica starts its contacts; default `spread`.
@@ -35,7 +35,7 @@ pub struct ContactsSpec {
     pub(crate) tombstones: Option<Duration>,
 }
 
-/// Direction of the data at a contact.
+/// Direction of data transfer during a contact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Direction {

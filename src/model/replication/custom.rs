@@ -30,29 +30,29 @@ const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
 /// How many random values are tried to find the replicas that a read can ask.
 const CANDIDATE_DRAWS: u64 = 256;
 
-/// A replication policy of your own: which replicas a read asks, which route a write takes, and
+/// A custom replication policy: which replicas a read queries, which route a write takes, and
 /// when a write commits.
 ///
 /// Replicas are numbered from 0, in the order of `replicas` in the scenario. Caches, networks,
 /// servers, faults and timeouts work as with the built-in policies. A replica that was down fetches
 /// the writes that it has missed.
 ///
-/// Each answer must depend only on the arguments and on constants of the policy: edgelag asks
-/// repeatedly, from several threads, and not in order of time. For random choices, use
-/// [`Operation::random`]. A run panics if an answer contains a replica that does not exist, or if
-/// senders form a circle.
+/// Each result must depend only on the arguments and on constants of the policy: edgelag calls the
+/// methods repeatedly, from multiple threads, and out of chronological order. For random choices,
+/// use [`Operation::random`]. A run panics if a result contains a replica that does not exist, or
+/// if senders form a cycle.
 pub trait ReplicationPolicy: Debug + Send + Sync {
-    /// Which replicas a read asks, and how many responses it waits for.
+    /// Which replicas a read queries, and how many responses it waits for.
     ///
     /// To measure the staleness window, edgelag tries 256 values of [`Operation::random`]. It can
-    /// overlook a replica that fewer than about 2% of reads ask.
+    /// overlook a replica that fewer than about 2% of reads query.
     fn read(&self, read: &Operation) -> ReadQuorum;
 
     /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
     /// or the client's location (`None`, the default). Every replica sends its acknowledgment
     /// directly to the client's location.
     ///
-    /// edgelag calls this method again each time a node has received the write. If the answer
+    /// edgelag calls this method again each time a node has received the write. If the result
     /// changes between these calls, for example because it depends on [`Operation::is_down`],
     /// `replica` can receive the write twice or never.
     fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
@@ -65,12 +65,12 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
         Duration::ZERO
     }
 
-    /// Whether a write commits, and its client gets the answer, once these replicas have
+    /// Whether a write commits, and its client gets the response, once these replicas have
     /// acknowledged it. `acknowledged` is in ascending order and never empty.
     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
 }
 
-/// The replicas that a read asks, and how many of them must respond. The read returns the newest
+/// The replicas that a read queries, and how many of them must respond. The read returns the newest
 /// version among those responses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadQuorum {
@@ -79,7 +79,7 @@ pub struct ReadQuorum {
 }
 
 impl ReadQuorum {
-    /// Asks the replicas in `ask`, and waits for the first `wait_for` responses.
+    /// Queries the replicas in `ask`, and waits for the first `wait_for` responses.
     ///
     /// # Panics
     /// `wait_for` is 0 or exceeds the number of distinct replicas, or a replica is 64 or higher.
@@ -97,7 +97,7 @@ impl ReadQuorum {
         }
     }
 
-    /// Asks a single replica.
+    /// Queries a single replica.
     ///
     /// # Panics
     /// `replica` is 64 or higher.
@@ -118,9 +118,9 @@ impl ReadQuorum {
 pub struct Operation<'a> {
     /// The number of the key.
     pub key: u32,
-    /// All replicas, the nearest to the client's location first.
+    /// All replicas, nearest to the client first.
     pub nearest: &'a [u16],
-    /// 64 random bits that follow from the seed and belong to this operation.
+    /// 64 random bits for this operation, derived from the seed.
     pub random: u64,
     location: LocationIx,
     placement: &'a Placement,
@@ -162,7 +162,7 @@ pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct CustomSpec(pub String);
 
-/// Runs a [`ReplicationPolicy`], and panics if one of its answers is impossible.
+/// Runs a [`ReplicationPolicy`], and panics if it returns an invalid result.
 #[derive(Clone, Debug)]
 pub struct Custom {
     policy: Arc<dyn ReplicationPolicy>,
@@ -177,7 +177,7 @@ impl Custom {
         let CustomSpec(name) = spec;
         let Some(policy) = policies.get(name) else {
             return Err(ConfigError::for_policy(format!(
-                "there is no policy {name:?}; a program adds its own with `Options::policy`"
+                "unknown policy {name:?}; register custom policies with `Options::policy`"
             )));
         };
 
@@ -245,7 +245,7 @@ impl Custom {
         for receiver in 0..placement.count() {
             assert!(
                 self.has_route_to(&write, receiver),
-                "{:?}: no way leads to replica {receiver}",
+                "{:?}: no route to replica {receiver}",
                 self.policy
             );
 

@@ -60,7 +60,7 @@ impl Protocol for Custom {
         }
 
         // From here on, the message has arrived at the coordinator.
-        // It ignores responses that come after the client has its answer.
+        // It ignores responses that arrive after the client has its result.
         if exchange.has_enough {
             return;
         }

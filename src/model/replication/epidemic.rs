@@ -1,7 +1,7 @@
 //! Epidemic spread of one version through contacts between replicas.
 //!
 //! The exchange that wrote the version also spreads it, so the exchange lives on after its client
-//! has the answer. A timer wakes the exchange at each contact, until all home replicas have the
+//! has the response. A timer wakes the exchange at each contact, until all home replicas have the
 //! version.
 
 use edgelag_base::{ReplicaIx, Time, Version};

@@ -24,7 +24,7 @@ pub enum FanOut {
     PerKey,
     /// In log order.
     Log,
-    /// Each follower polls for new writes at this interval. The request of a poll takes no time in
+    /// Each follower polls for new writes at this interval. A poll request takes no time in
     /// the model; only the response has a network delay. The metric `polls` counts the polls.
     Pull(Duration),
     /// Along a tree, in log order: the source sends to this number of nearest followers, and each

@@ -3,7 +3,7 @@
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 
-/// The delays of a message to a replica and of its answer.
+/// The delays of a message to a replica and of its response.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaRoundTrip {
     /// From the coordinator to the replica.

@@ -18,14 +18,14 @@ use super::placement::Placement;
 /// Says which value of a random lag counts as its longest.
 pub(super) type LongestOf<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
 
-/// The lags of one replica. They replace those that the policy sets for all replicas.
+/// Lag settings for one replica. They override the policy's settings.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplicaLagSpec {
-    /// Delay before this replica receives a write; default the `lag` of the policy.
+    /// Delay before this replica receives a write; defaults to the policy's `lag`.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Time from receiving a write until this replica applies it; default the `replay_lag` of the
-    /// policy.
+    /// Time from receiving a write until this replica applies it; defaults to the policy's
+    /// `replay_lag`.
     pub(crate) replay_lag: Option<Dist<Duration>>,
 }
 

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{InitialVersions, KeyId, ReplicaIx, Time, Version};
 
-/// A place in the log, like an LSN, a GTID or a bookmark: the number of entries up to it.
+/// A position in the log, like an LSN, a GTID or a bookmark: the number of entries up to it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Position(u32);
 
@@ -48,7 +48,7 @@ struct Entry {
     at: Time,
     key: KeyId,
     version: Version,
-    /// Whether it was overtaken, or a later leader lacked it. It keeps its place, so that positions
+    /// Whether it was overtaken, or a later leader lacked it. It keeps its slot, so that positions
     /// keep their meaning, but nobody waits for it.
     is_dropped: bool,
 }

@@ -30,11 +30,11 @@ pub struct MultiPrimarySpec {
     #[serde(default)]
     pub fan_out: FanOut,
     /// Replication lag: delay before another replica receives a write, in addition to the network
-    /// delay; default none. It has this distribution at any rate of writes.
+    /// delay; default none. The distribution is independent of the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from accepting or receiving a write until reads at that replica find it;
     /// default none. With it, a replica can miss a write that it has just acknowledged, like a
-    /// region of DynamoDB, whose reads go to any of three zones.
+    /// DynamoDB region, whose reads go to any of three zones.
     pub(crate) replay_lag: Option<Dist<Duration>>,
     /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]

@@ -28,7 +28,7 @@ pub struct Placement {
     pub down_since: Vec<Vec<Time>>,
     /// The winner of the last election; `None` while the initial leader leads, or nobody does.
     pub leader: Option<ReplicaIx>,
-    /// For each location of the scenario, the replica that it believes to lead. Empty unless a
+    /// For each location of the scenario, the replica that it considers the leader. Empty unless a
     /// partition keeps some location from learning of a new leader.
     pub believed_leaders: Vec<ReplicaIx>,
 }

@@ -48,7 +48,7 @@ pub enum ReplicationSpec {
     /// Central stores: a few stores are written in parallel; a write waits for the first, for k or
     /// for all of them.
     Stores(StoresSpec),
-    /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a
+    /// The name of a custom policy written in Rust. Only for programs that use edgelag as a
     /// library.
     Custom(CustomSpec),
 }

@@ -44,7 +44,7 @@ pub struct PrimaryBackupSpec {
     #[serde(default)]
     pub fan_out: FanOut,
     /// Replication lag: delay before a backup receives a write, in addition to the network delay;
-    /// default none. It has this distribution at any rate of writes.
+    /// default none. The distribution is independent of the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
     /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
     /// default none. Backups apply writes in the order in which they have received them.
@@ -55,9 +55,9 @@ pub struct PrimaryBackupSpec {
     /// When a backup acknowledges a write; default `received`.
     #[serde(default)]
     pub acknowledge: Acknowledge,
-    /// Lead time: the primary sets the commit time of a write this far in the future, as in GLOBAL
-    /// tables of CockroachDB; default 0s. The write commits when that time has come and its backups
-    /// have acknowledged it.
+    /// Lead time: the primary sets the commit time of a write this far in the future, as in
+    /// CockroachDB's GLOBAL tables; default 0s. The write commits when that time has come and its
+    /// backups have acknowledged it.
     #[serde(default)]
     pub(crate) lead_time: Duration,
     /// Failover delay: once the primary has been down or isolated for this long, the nearest backup
@@ -109,7 +109,7 @@ pub enum BackupMode {
     /// None; backups receive writes after the commit.
     #[default]
     Asynchronous,
-    /// This number of backups, in any order; from 1.
+    /// This many backups, in any order; at least 1.
     SemiSynchronous(u16),
     /// All backups.
     Synchronous,

@@ -88,9 +88,9 @@ impl Policy {
         }
     }
 
-    /// Whether the sender repeats a write that an overloaded replica has refused, until the replica
-    /// has stored it. Followers always catch up this way. Quorum coordinators and central stores
-    /// rely on repair instead.
+    /// Whether the sender retries a write that an overloaded replica has rejected, until the
+    /// replica has stored it. Followers always catch up this way. Quorum coordinators and central
+    /// stores rely on repair instead.
     #[inline]
     pub fn resends_writes(&self) -> bool {
         self.coordinator_stores()

@@ -5,7 +5,7 @@ use edgelag_base::ReplicaIx;
 /// A set of replicas, one bit for each.
 ///
 /// It can hold only the first `ReplicaSet::CAPACITY` replicas. Inserting a later one does
-/// nothing, so policies that depend on such sets refuse larger namespaces.
+/// nothing, so policies that depend on such sets reject larger namespaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaSet(u64);
 

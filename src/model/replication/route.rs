@@ -259,7 +259,7 @@ impl<'a> Route<'a> {
         self.via_leader_for(self.requester.location)
     }
 
-    /// The route to the replica that a location believes to lead.
+    /// The route to the replica that a location considers the leader.
     fn via_leader_for(self, location: LocationIx) -> Route<'a> {
         let Some(leader) = self.policy.leader_for(location, self.placement) else {
             return self;

@@ -43,7 +43,7 @@ pub struct StoresSpec {
 pub enum Ack {
     /// One, whichever is first.
     First,
-    /// This number, from 1.
+    /// This many; at least 1.
     K(u16),
     /// All.
     All,

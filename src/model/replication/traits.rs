@@ -107,8 +107,8 @@ pub(super) enum Recovery {
 /// How a failed leader is replaced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Election {
-    /// Election timeout: a replica starts an election after one to two times this time without
-    /// contact to the leader. A promotion takes exactly this time.
+    /// Election timeout: a replica starts an election after one to two timeouts without hearing
+    /// from the leader. A promotion takes exactly this time.
     pub timeout: Duration,
     /// The replicas that vote; empty if an external service promotes a replica, without votes.
     pub voters: ReplicaSet,

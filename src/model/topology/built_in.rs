@@ -24,7 +24,7 @@ pub struct BuiltInLocation {
 }
 
 impl BuiltInLocation {
-    /// The name for people: the city of an airport code, or the name of a cloud region.
+    /// The display name: the city of an airport code, or the name of a cloud region.
     pub fn label(&self) -> &'static str {
         match self.kind {
             LocationKind::Edge => self.city.trim_end_matches(" am Main"),

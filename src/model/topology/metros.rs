@@ -32,7 +32,7 @@ pub struct MetropolitanArea {
     pub locations: Vec<&'static BuiltInLocation>,
     /// Population of the urban agglomeration in 2020, in thousands.
     pub thousands: u32,
-    /// Whether the population is not a figure of the United Nations.
+    /// Whether the population comes from a source other than the United Nations.
     pub is_estimated: bool,
     /// Codes of the area and of further airports, and other names of the city.
     pub(crate) aliases: Vec<&'static str>,
@@ -138,8 +138,8 @@ pub fn metropolitan_area(code: &str) -> Option<&'static MetropolitanArea> {
 ///
 /// A code (`LHR`) means its location. A city (`London`), a metropolitan area (`LON`) or another
 /// airport (`LGW`) means one location in each area that has this name. A cloud region without its
-/// provider (`us-east-1`) means that region of each provider, and a common name (`Oregon`) means one
-/// region.
+/// provider (`us-east-1`) means that region of each provider, and a common name (`Oregon`) means
+/// one region.
 pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
     BY_NAME
         .get(&name.to_lowercase())

@@ -25,7 +25,7 @@ pub struct Location {
     /// code, a cloud region such as `aws:us-east-1`, or a name defined in the scenario. A node
     /// appends its number: `FRA.2`.
     pub name: String,
-    /// The name for people: the scenario's spelling, except that airport codes become cities.
+    /// The display name: the scenario's spelling, except that airport codes become cities.
     pub label: String,
     /// `None` for locations that exist only in a table of round-trip times.
     pub coordinates: Option<Coordinates>,

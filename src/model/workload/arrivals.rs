@@ -24,7 +24,7 @@ use super::pulses::{PulsedArrivals, Pulses};
 pub enum ArrivalsSpec {
     /// Poisson process with this rate.
     Poisson(Rate),
-    /// Bursts without operations in between: a Poisson process with a constant rate during each
+    /// Bursts separated by idle periods: a Poisson process with a constant rate during each
     /// burst.
     Bursts(BurstsSpec),
     /// Periodic: one operation per interval. Each location is periodic with its own random phase,

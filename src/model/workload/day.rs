@@ -18,9 +18,8 @@ const DAY: f64 = HOUR * HOURS_PER_DAY as f64;
 /// The degrees of longitude that the sun passes in an hour.
 const DEGREES_PER_HOUR: f64 = 15.0;
 
-/// Daily variation of rates by the local solar time of each location. The time follows from the
-/// longitude: 15 degrees are one hour. The mean rate over a whole day is unchanged. Trials start at
-/// midnight UTC.
+/// Daily traffic cycle in each location's solar time, which is derived from its longitude at 15
+/// degrees per hour. The mean rate over a whole day is unchanged. Trials start at midnight UTC.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum DaySpec {
@@ -78,7 +77,7 @@ fn check_hourly_weights(weights: &[f64]) -> Result<(), Problem> {
     for weight in weights {
         if !(0.0..=1e9).contains(weight) {
             return Err(Problem::new(format!(
-                "a weight is {weight}; hourly weights must lie between 0 and 1e9"
+                "a weight is {weight}; hourly weights must be between 0 and 1e9"
             )));
         }
     }

@@ -81,7 +81,7 @@ impl HomeKeys {
 
         if rates.len() > count as usize {
             return Err(Problem::new(format!(
-                "{} locations cannot have keys of their own: there are {count}",
+                "{} locations cannot each have their own keys: the key count is {count}",
                 rates.len()
             )));
         }

@@ -157,7 +157,7 @@ impl Mix {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {
             if !weight.is_finite() || weight < 0.0 {
                 return Err(Problem::new(format!(
-                    "`{}` is {weight}; weights must be finite and not negative",
+                    "`{}` is {weight}; weights must be finite and non-negative",
                     kind.name()
                 )));
             }
@@ -166,7 +166,7 @@ impl Mix {
         let total: f64 = weights.iter().sum();
         if total <= 0.0 {
             let problem = Problem::new("the mix is empty");
-            return Err(problem.help("write for example { read = 0.99, write = 0.01 }"));
+            return Err(problem.help("set weights, such as { read = 0.99, write = 0.01 }"));
         }
         if total.is_infinite() {
             let problem = Problem::new("the sum of the weights is too large");

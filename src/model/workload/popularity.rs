@@ -27,8 +27,8 @@ pub enum PopularitySpec {
         /// Share of the operations on hot keys.
         operations: Probability,
     },
-    /// New keys are the most popular: every `every`, another key becomes the newest. The popularity
-    /// of the i-th newest key is proportional to i^-s.
+    /// New keys are the most popular: another key becomes the newest at the interval `every`. The
+    /// popularity of the i-th newest key is proportional to i^-s.
     Latest {
         /// Exponent s, 0 to 20.
         zipf: f64,
@@ -75,7 +75,7 @@ impl PopularitySpec {
 fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, Problem> {
     if !(0.0..=20.0).contains(&exponent) {
         return Err(Problem::new(format!(
-            "the exponent of `zipf` is {exponent}; it must lie between 0 and 20"
+            "the exponent of `zipf` is {exponent}; it must be between 0 and 20"
         )));
     }
     Ok(Zipf::new(count, exponent))

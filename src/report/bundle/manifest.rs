@@ -50,7 +50,7 @@ impl Bundle<'_> {
         manifest
     }
 
-    /// The part of the manifest that says what was run, without answer, parts and files. `asked`
+    /// The part of the manifest that says what was run, without summary, parts and files. `asked`
     /// are the cases that were to run: none for a folder that only `why` writes.
     pub fn description(&self, asked: &[Case]) -> Value {
         let Bundle {

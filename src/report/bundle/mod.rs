@@ -23,7 +23,7 @@ pub struct Bundle<'a> {
     /// The scenario's name, as in its file name.
     pub name: &'a str,
     pub scenario: &'a Scenario,
-    /// The warnings about the scenario, without those that the answer has.
+    /// The warnings about the scenario, without those that the summary has.
     pub warnings: &'a [String],
     /// The command that repeats the run.
     pub command: &'a str,
@@ -52,7 +52,7 @@ impl<'a> Bundle<'a> {
         }
     }
 
-    /// What the results answer, as data.
+    /// The conclusion of the run, as data.
     pub fn decision(&self) -> Decision<'a> {
         self.results.decide(self.scenario)
     }

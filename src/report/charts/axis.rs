@@ -29,7 +29,7 @@ const MAX_LABEL_WIDTH: i32 = 110 * PX;
 /// The least distance between the labels of a horizontal axis.
 const LABEL_GAP: i32 = 5 * PX;
 
-/// A scale from values to places, with its ticks.
+/// A scale from values to positions, with its ticks.
 #[derive(Clone, Debug)]
 pub(super) struct Axis {
     low: f64,
@@ -230,7 +230,7 @@ impl ValueFormatter<f64> for Axis {
 }
 
 impl TickUnit {
-    /// The unit in which the answer would write `top`.
+    /// The unit in which the summary would write `top`.
     fn suiting(quantity: Quantity, top: f64) -> TickUnit {
         let time_unit = Rounded::new(Unit::Seconds, top, 1).time_unit;
         let (size, suffix) = match (quantity, time_unit) {

@@ -92,7 +92,7 @@ impl Callouts {
         Ok(arranged.len())
     }
 
-    /// The best of a few greedy arrangements.
+    /// The best of a few greedy layouts.
     fn arrange(&self, layout: &Layout) -> Vec<(&Callout, Position)> {
         let labeled = self.all.iter().filter(|it| !it.lines.is_empty());
         let mut order = (1..).zip(labeled).collect_vec();

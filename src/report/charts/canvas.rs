@@ -1,4 +1,4 @@
-//! What a chart is drawn on: an area of plotters that remembers which places are taken.
+//! What a chart is drawn on: an area of plotters that remembers which positions are taken.
 
 use std::ops::Range;
 
@@ -126,8 +126,8 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(panel)
     }
 
-    /// Where a pair of values lies. plotters gives places in the whole picture, but draws relative
-    /// to an area.
+    /// Where a pair of values lies. plotters gives positions in the whole picture, but draws
+    /// relative to an area.
     pub(super) fn locate(&self, panel: &Panel<B>, values: (f64, f64)) -> Point {
         let (x, y) = panel.backend_coord(&values);
         let (left, top) = self.area.get_base_pixel();
@@ -144,7 +144,7 @@ impl<B: DrawingBackend> Canvas<B> {
         )
     }
 
-    /// Writes a label at a place that the caller has kept free.
+    /// Writes a label at a position that the caller has kept free.
     pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> Drawn<B> {
         self.layout
             .add_text(Frame::for_text(at, align, label.width()));

@@ -1,11 +1,11 @@
-//! Finds places for labels, so that they cover neither marks nor one another.
+//! Finds positions for labels, so that they cover neither marks nor one another.
 
 use plotters::style::text_anchor::HPos;
 
 use super::style::PX;
 use super::typography::LINE;
 
-/// A place in the picture: the units from its left and from its top edge.
+/// A position in the picture: the units from its left and from its top edge.
 pub(super) type Point = (i32, i32);
 
 /// The least distance between two texts in one line.

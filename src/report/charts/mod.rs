@@ -44,7 +44,7 @@ pub const LAND: &str = include_str!("map/land.json");
 pub struct Chart {
     /// The name of its files, without the extension.
     pub name: String,
-    /// What it shows, with the values of the answer.
+    /// What it shows, with the values of the summary.
     pub title: String,
     /// How to read it.
     pub subtitle: String,

@@ -1,4 +1,5 @@
-//! A figure over the values of a setting, with the limit of its threshold and the answer.
+//! A metric over the values of a setting, with the limit of its threshold and the recommended
+//! value.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -33,7 +34,7 @@ pub struct Setting {
     pub(crate) points: Vec<SettingPoint>,
 }
 
-/// The figure at one value of the setting.
+/// The metric at one value of the setting.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct SettingPoint {
     pub(crate) at: f64,
@@ -42,11 +43,11 @@ pub(crate) struct SettingPoint {
     pub(crate) value: Value,
     /// Whether the value misses its threshold.
     pub(crate) misses: bool,
-    /// Whether the answer recommends this value of the setting.
+    /// Whether the summary recommends this value of the setting.
     pub(crate) is_chosen: bool,
 }
 
-/// A point with its place on the axes.
+/// A point with its position on the axes.
 struct Dot<'a> {
     point: &'a SettingPoint,
     x: f64,
@@ -256,7 +257,7 @@ impl Dot<'_> {
     }
 }
 
-/// The answer, what lies above the panel, both ends, and then the rest.
+/// The recommended value, what lies above the panel, both ends, and then the rest.
 fn by_importance<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
     let mut order: Vec<(usize, &Dot)> = dots.iter().enumerate().collect();
     order.sort_by_key(|&(position, dot)| {

@@ -1,4 +1,5 @@
-//! A few events in numbered steps, pinned to lanes that show to scale what each place held or did.
+//! A few events in numbered steps, pinned to lanes that show to scale what each component held or
+//! did.
 
 use std::iter::once;
 
@@ -46,7 +47,7 @@ pub struct Story {
     pub steps: Vec<Step>,
 }
 
-/// A place, such as a cache or a client.
+/// A component, such as a cache or a client.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lane {
     pub name: String,
@@ -254,7 +255,7 @@ fn draw_period<B: DrawingBackend>(canvas: &Canvas<B>, frame: Frame, tone: Tone) 
     canvas.area.draw(&Rectangle::new(corners, style))
 }
 
-/// Writes the label of each period into it, or else beside it, if that place is empty.
+/// Writes the label of each period into it, or else beside it, if that space is empty.
 fn label_periods<B: DrawingBackend>(
     canvas: &mut Canvas<B>,
     bars: &[(Frame, &Period)],

@@ -62,7 +62,7 @@ pub enum Tone {
     Old,
     /// Blue: the new value, or a fresh read.
     New,
-    /// Magenta: a failed operation, a lost write, or a missed threshold.
+    /// Magenta: a failed operation, a lost write, or a failed threshold.
     Failed,
     /// Gray: times, loads and costs.
     #[default]
@@ -70,7 +70,7 @@ pub enum Tone {
 }
 
 impl Tone {
-    /// The color of the bars and lines of a figure.
+    /// The color of the bars and lines of a metric.
     pub(crate) fn new(metric: Metric) -> Tone {
         match metric {
             Metric::StaleRate | Metric::Staleness(_) => Tone::Old,

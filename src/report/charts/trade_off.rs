@@ -1,4 +1,4 @@
-//! Many cases by two figures, each as a named dot.
+//! Many cases by two metrics, each as a named dot.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -26,7 +26,7 @@ pub struct TradeOff {
     pub(crate) cases: Vec<NamedDot>,
 }
 
-/// The figure of an axis.
+/// The metric of an axis.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Dimension {
     /// Such as `Stale reads`.
@@ -180,7 +180,7 @@ impl Dimension {
 }
 
 impl NamedDot {
-    /// Whether its true place may be further right or further up. It is then drawn as a ring.
+    /// Whether its true position may be further right or further up. It is then drawn as a ring.
     pub(crate) fn is_lower_bound(&self) -> bool {
         self.x.is_at_least || self.y.is_at_least
     }

@@ -16,7 +16,7 @@ pub(crate) enum Quantity {
     Number,
 }
 
-/// A value that stands at its mark, in the words of the answer.
+/// A value that stands at its mark, in the words of the summary.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Value {
     /// `None` if it is infinite.

@@ -15,7 +15,7 @@ pub struct TableFile {
     groups: &'static [Columns],
 }
 
-/// Columns that stand beside each other.
+/// Adjacent columns.
 type Columns = &'static [Column];
 
 impl TableFile {
@@ -30,7 +30,7 @@ impl TableFile {
 pub struct Column {
     /// Its name in the header.
     pub name: &'static str,
-    /// What its cells hold: a sentence without its full stop.
+    /// What its cells hold: a sentence without the final period.
     pub meaning: &'static str,
 }
 
@@ -41,36 +41,36 @@ const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
 /// Stands for one column for each key that a sweep varies.
 const AXES: Columns = &column(
     "KEY",
-    "One column for each key that a sweep varies, with its value in this case. Numbers are in \
+    "One column per swept key, with its value in this case. Numbers are in \
      seconds, bytes or 1/s",
 );
 
-const SCENARIO: Columns = &column("scenario", "Name of the scenario");
+const SCENARIO: Columns = &column("scenario", "Scenario name");
 const CASE: Columns = &column(
     "case",
-    "Case of a sweep or variant of a comparison; empty if there is only one",
+    "Sweep case or comparison variant; empty if there is only one",
 );
 const NAMESPACE: Columns = &column(
     "namespace",
-    "Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client",
+    "Namespace; `*` for all namespaces; `client.NAME` for a client's flows",
 );
-const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
+const LOCATION: Columns = &column("location", "Location; `*` for all locations");
 const PHASE: Columns = &column(
     "phase",
-    "`*` for the whole run; `before`, `during` or `after` for all faults and peaks together; \
-     `during:NAME` and the like for one of several",
+    "`*` for the whole run; `before`, `during` or `after` for all faults and peaks combined; \
+     `during:NAME` and so on for a specific one",
 );
 const OP: Columns = &column(
     "op",
-    "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all",
+    "Operation: `read`, `write`, `update` or `delete`; for costs, the component; `*` for all",
 );
-const METRIC: Columns = &column("metric", "Metric, see [Metrics](metrics.md)");
+const METRIC: Columns = &column("metric", "Metric name; see [Metrics](metrics.md)");
 const STAT: Columns = &column(
     "stat",
-    "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …; or a cause of failures",
+    "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …; or a failure cause",
 );
 const VALUE: Columns = &column("value", "Estimate over all trials");
-const TRIAL: Columns = &column("trial", "Trial, counted from 0");
+const TRIAL: Columns = &column("trial", "Trial number, starting at 0");
 const OF_TRIAL: Columns = &column("value", "Value in this trial");
 const UNIT: Columns = &column(
     "unit",
@@ -78,19 +78,19 @@ const UNIT: Columns = &column(
 );
 const CI_LO: Columns = &column(
     "ci_lo",
-    "Lower end of the 95% confidence interval; empty if there is none",
+    "Lower bound of the 95% confidence interval; empty if there is none",
 );
 const CI_HI: Columns = &column(
     "ci_hi",
-    "Upper end of the 95% confidence interval; empty if there is none",
+    "Upper bound of the 95% confidence interval; empty if there is none",
 );
 const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
 const N: Columns = &column(
     "n",
     "Number of operations, writes or other items behind the estimate; in a sampled run, those that \
-     the sample stands for",
+     the sample represents",
 );
-const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
+const KIND_OF_FAULT: Columns = &column("kind", "Fault kind, such as `site-down`");
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
 const SCOPE_WITH_LOCATION: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
 const METRIC_WITH_VALUE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
@@ -143,7 +143,7 @@ pub static TABLES: &[TableFile] = &[
             SCOPE_WITH_LOCATION,
             &column(
                 "measure",
-                "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)",
+                "`overdue_s` (seconds since the first missed write) or `behind` (versions behind)",
             ),
             &column("at_most", "Value of the measure"),
             &column(
@@ -155,7 +155,7 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "visibility.csv",
-        about: "How soon a write is seen: the probability that a read is fresh, by the time since \
+        about: "Write visibility: the probability that a read is fresh, by the time since \
                 the commit (t-visibility).",
         groups: &[
             SCOPE_WITH_LOCATION,
@@ -184,17 +184,17 @@ pub static TABLES: &[TableFile] = &[
             &column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
             &column(
                 "stale_reads",
-                "Number of stale reads with this cause, in all trials together",
+                "Number of stale reads with this cause, across all trials",
             ),
-            &column("share_of_stale", "Their share of all stale reads, 0 to 1"),
-            &column("share_of_reads", "Their share of all reads, 0 to 1"),
+            &column("share_of_stale", "Share of all stale reads, 0 to 1"),
+            &column("share_of_reads", "Share of all reads, 0 to 1"),
             SAMPLE,
             PHASE,
         ],
     },
     TableFile {
         name: "timeline.csv",
-        about: "Metrics by slice of simulated time.",
+        about: "Metrics over simulated time, in slices.",
         groups: &[
             SCOPE_WITH_LOCATION,
             &column(
@@ -213,7 +213,7 @@ pub static TABLES: &[TableFile] = &[
         about: "When faults begin and end.",
         groups: &[
             SCOPE,
-            &column("trial", "Trial, counted from 0; `*` for all trials"),
+            &column("trial", "Trial number, starting at 0; `*` for all trials"),
             &column("location", "Location"),
             KIND_OF_FAULT,
             &column("from_s", "Start, in seconds since the start of the trial"),
@@ -222,11 +222,11 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "recovery.csv",
-        about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` \
+        about: "Effects of each fault after it ends. Written for scenarios with `[fault.NAME]` \
                 tables.",
         groups: &[
             SCOPE,
-            &column("fault", "Name of the fault"),
+            &column("fault", "Fault name"),
             KIND_OF_FAULT,
             METRIC_WITH_VALUE,
             SAMPLE,
@@ -234,8 +234,9 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "thresholds.csv",
-        about: "One row per threshold and case, and one for the objective of each case. With several namespaces or locations, the row has the worst value. Written for scenarios with \
-                `require`, `minimize` or `maximize`.",
+        about: "One row per threshold and case, and one for the objective of each case. With \
+                several namespaces or locations, the row has the worst value. Written for \
+                scenarios with `require`, `minimize` or `maximize`.",
         groups: &[
             SCENARIO,
             CASE,
@@ -244,35 +245,35 @@ pub static TABLES: &[TableFile] = &[
                 "kind",
                 "`require`, `default` (a threshold that edgelag adds), `minimize` or `maximize`",
             ),
-            &column("metric", "Name of the metric, see [Metrics](metrics.md)"),
+            &column("metric", "Metric name; see [Metrics](metrics.md)"),
             NAMESPACE,
             LOCATION,
             &column(
                 "phase",
-                "Time that the value covers, such as `during`; `*` for the whole run",
+                "Period that the value covers, such as `during`; `*` for the whole run",
             ),
             VALUE,
             UNIT,
             CI_LO,
             CI_HI,
-            &column("operator", "How the value must compare with the limit"),
-            &column("limit", "Limit of the metric, in the unit of the value"),
+            &column("operator", "Comparison operator"),
+            &column("limit", "Limit, in the same unit as the value"),
             &column(
                 "status",
                 "`pass`, `fail` or `inconclusive`; for an objective, the outcome of the whole case",
             ),
             &column(
                 "reason",
-                "Why the value does not decide: `too_few_samples`, `not_guaranteed`, `no_price`, \
-                 `not_simulated`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if the \
-                 case exceeds a limit of its system",
+                "Why the value alone doesn't set the status: `too_few_samples`, `not_guaranteed`, \
+                 `no_price`, `not_simulated`, `untested`, `no_responses`, `overloaded`, or \
+                 `not_allowed` if the case exceeds a system limit",
             ),
             TRIALS,
         ],
     },
     TableFile {
         name: "comparison.csv",
-        about: "Differences of each system or variant from the first one, paired by trial.",
+        about: "Differences between each system or variant and the first, paired by trial.",
         groups: &[
             NAMESPACE,
             LOCATION,
@@ -304,32 +305,32 @@ pub static TABLES: &[TableFile] = &[
             &column(
                 "pick",
                 "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause. \
-                 Of a flow: its cause",
+                 For a flow, its cause",
             ),
             &column(
                 "number",
-                "Number of the read or flow, counted from 1; its chart is `why-NUMBER.svg`",
+                "Read or flow number, starting at 1; its chart is `why-NUMBER.svg`",
             ),
             &column(
                 "kind",
-                "Of a read or flow: `heading` or `sentence`. Of all: `summary` or `fix`",
+                "`heading` or `sentence` for a single read or flow; otherwise `summary` or `fix`",
             ),
             &column("sentence", "The sentence, or the name of the fix"),
             &column(
                 "outcome",
-                "Whether the fix passes the thresholds, as in `thresholds.csv`; empty without any",
+                "Whether the fix passes the thresholds, as in `thresholds.csv`; empty if none",
             ),
-            &column("settings", "The fix, as options for the command line"),
+            &column("settings", "The fix, as command-line options"),
         ],
     },
     TableFile {
         name: "history.csv",
-        about: "Operations in order of their start: of one trial (`edgelag history export`) or of \
+        about: "Operations sorted by start time, from one trial (`edgelag history export`) or \
                 a real store (`edgelag probe`).",
         groups: &[
             &column(
                 "client",
-                "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`",
+                "Client: `POPULATION/LOCATION/USER`; for a real store, `LOCATION`",
             ),
             &column(
                 "op",
@@ -340,12 +341,12 @@ pub static TABLES: &[TableFile] = &[
             &column("start_ns", "Start, in nanoseconds"),
             &column("end_ns", "End, in nanoseconds"),
             &column("ok", "`ok`, `fail` or `info` (unknown)"),
-            &column("version", "Position in the key's order of writes"),
+            &column("version", "Position in the key's write order"),
             &column(
                 "behind",
                 "Versions behind; only with `--verdicts`, like the next columns",
             ),
-            &column("overdue_ns", "Age of staleness, in nanoseconds"),
+            &column("overdue_ns", "Nanoseconds since the first missed write"),
             &column(
                 "violations",
                 "Session guarantees that the operation violates",

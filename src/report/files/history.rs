@@ -15,7 +15,7 @@ use super::line::Line;
 /// The meaning of `end_ns` for writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum WriteEnd {
-    /// When the client receives the answer; for checks of sessions and linearizability.
+    /// When the client receives the response; for checks of sessions and linearizability.
     #[default]
     Return,
     /// When the write commits, which the client learns later; for checks of staleness.

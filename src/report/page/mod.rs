@@ -1,4 +1,4 @@
-//! `report.html`: the answer of a run as one page that needs no other file, and has no script.
+//! `report.html`: the summary of a run as one page that needs no other file, and has no script.
 //!
 //! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
 //! and all of them are escaped.

@@ -87,7 +87,7 @@ fn periods(columns: &[TableColumn]) -> Markup {
 }
 
 fn headings(table: &Table) -> Markup {
-    // The headings of other tables can be names. The longest word of a figure fits a phone only
+    // The headings of other tables can be names. The longest word of a metric fits a phone only
     // with a hyphen.
     let text = |column: &TableColumn| {
         if table.has_cases_as_rows {

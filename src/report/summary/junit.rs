@@ -20,7 +20,7 @@ struct Test {
 ///
 /// It has a test for each threshold of the cases that decide the outcome, so it fails exactly if
 /// the exit code does: a case that misses a threshold is no failure if another one can be chosen.
-/// An undecided threshold is an error, and so are missing trials.
+/// An inconclusive threshold is an error, and so are missing trials.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;
     let mut tests = Vec::new();

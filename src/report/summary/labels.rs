@@ -200,7 +200,7 @@ impl DecidedRun<'_> {
         value_text(metric, value, self.extra_digits(metric, value))
     }
 
-    /// [`DecidedRun::value_text`] for a place that has no room for the interval. It is marked if
+    /// [`DecidedRun::value_text`] for when there is no room for the interval. It is marked if
     /// that is very wide.
     pub(super) fn text_without_interval(&self, metric: Metric, value: &MetricValue) -> String {
         let mark = if is_uncertain(metric, value) {

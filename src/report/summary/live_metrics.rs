@@ -1,4 +1,4 @@
-//! The table on the terminal during a run: the figures so far, with their intervals.
+//! The table on the terminal during a run: the metrics so far, with their intervals.
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -40,7 +40,7 @@ pub fn live_metrics(cases: &[CaseTrials], lines: usize) -> String {
     }
 }
 
-/// A row for each figure; the first one has the name of the case.
+/// A row for each metric; the first one has the name of the case.
 fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     let metrics = CaseMetrics::new(case.case, summary);
     let mut title = title(case);

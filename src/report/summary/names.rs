@@ -388,7 +388,7 @@ fn words_before_value(name: &str) -> String {
         return format!("{}=", name.to_uppercase());
     }
 
-    // A place needs no word before it.
+    // A location needs no word before it.
     if name == "at" {
         return String::new();
     }

@@ -18,7 +18,7 @@ use super::{DecidedRun, Extent};
 /// Up to this many namespaces or flows get values of their own. Of more, the worst one counts.
 const MAX_PARTS: usize = 8;
 
-/// What every fault and peak is judged by.
+/// The metrics used to assess every fault and peak.
 const OF_INCIDENTS: [Metric; 6] = [
     Metric::ReadErrorRate,
     Metric::WriteErrorRate,
@@ -298,7 +298,7 @@ impl<'a> Sheet<'a> {
         self.series.iter().find(|it| it.selection == selection)
     }
 
-    /// The first series of a figure with its value, in a sheet of one subject.
+    /// The first series of a metric with its value, in a sheet of one subject.
     pub(super) fn only_value(&self, metric: Metric) -> Option<(&Series<'a>, &MetricValue)> {
         let series = self.series.iter().find(|it| it.metric() == metric)?;
         Some((series, series.values().next()?))

@@ -180,7 +180,7 @@ fn with_stat(series: &Series, stat: Stat) -> Selection {
 struct Layout<'a> {
     run: &'a DecidedRun<'a>,
     sheet: &'a Sheet<'a>,
-    /// Whether so many requests fail that latencies leave out a part of the truth.
+    /// Whether so many requests fail that latencies are misleading.
     has_errors: bool,
 }
 

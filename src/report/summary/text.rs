@@ -70,7 +70,7 @@ pub(super) fn fill(pieces: &[String], separator: &str, start: &str, indent: &str
 
 const NO_BREAK: &str = "\u{a0}";
 
-/// A text in which no line ends within a figure, such as between a number and its unit.
+/// A text in which no line ends within a value, such as between a number and its unit.
 pub(crate) fn unbroken(text: &str) -> String {
     let mut result = String::new();
     for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
@@ -84,7 +84,7 @@ pub(crate) fn unbroken(text: &str) -> String {
     result
 }
 
-/// The words of a text; those of a figure such as `read p99 150 ms` are one piece.
+/// The words of a text; those of a value such as `read p99 150 ms` are one piece.
 pub(super) fn unbreakable_pieces(text: &str) -> Vec<String> {
     let mut pieces: Vec<String> = Vec::new();
     let mut previous = "";

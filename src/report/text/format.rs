@@ -5,6 +5,8 @@ use edgelag_base::words::format_trimmed;
 use edgelag_model::case::{MetricUnit, Stat};
 use edgelag_stats::Estimate;
 
+use super::numbers::range;
+
 /// Turns a value into text, with its unit if it has one.
 pub(crate) type NumberFormat = fn(f64) -> String;
 
@@ -98,9 +100,10 @@ pub(crate) fn short(value: f64) -> String {
     }
 }
 
-/// An amount of money: `1,250 USD`.
+/// An amount of money: `$1,250`.
 pub(crate) fn dollars(value: f64) -> String {
-    format!("{} USD", amount(value))
+    let sign = if value < 0.0 { "-" } else { "" };
+    format!("{sign}${}", amount(value.abs()))
 }
 
 /// A number with three digits; from 1,000 on, with all digits and thousands separators.
@@ -130,9 +133,9 @@ pub(crate) fn with_thousands_separators(value: f64) -> String {
     text
 }
 
-/// A rate with three digits: `21.8 /s`.
+/// A rate with three digits: `21.8/s`.
 pub(crate) fn per_second(value: f64) -> String {
-    format!("{} /s", short(value))
+    format!("{}/s", short(value))
 }
 
 /// A number of bytes with a suitable unit and three digits: `1.5 MB`.
@@ -210,7 +213,10 @@ pub fn format_estimate(estimate: &Estimate, format_value: NumberFormat) -> Strin
     if is_symmetric && !leaves_range {
         plus_minus(&text, &format_value(wider))
     } else {
-        format!("{text} ({} to {})", format_value(low), format_value(high))
+        format!(
+            "{text} ({})",
+            range(&format_value(low), &format_value(high))
+        )
     }
 }
 
@@ -244,7 +250,7 @@ fn round_down_below_one(bound: f64) -> f64 {
 /// Writes a unit that both quantities have only once: `12 ± 1 ms`, but `1.2 s ± 30 ms`.
 fn plus_minus(value: &str, margin: &str) -> String {
     let unit = margin
-        .rfind([' ', '%'])
+        .find([' ', '%', '/'])
         .map_or("", |start| &margin[start..]);
     let number = value.strip_suffix(unit).unwrap_or(value);
     format!("{number} ± {margin}")
@@ -275,14 +281,7 @@ mod tests {
         assert_eq!(percent(0.12345), "12.3%");
         assert_eq!(
             [0.0, 0.5, 12.345, 999.7, 2_592_000.0, -151_609.3].map(dollars),
-            [
-                "0 USD",
-                "0.5 USD",
-                "12.3 USD",
-                "1,000 USD",
-                "2,592,000 USD",
-                "-151,609 USD"
-            ]
+            ["$0", "$0.5", "$12.3", "$1,000", "$2,592,000", "-$151,609"]
         );
         assert_eq!(
             [0.0, 999.0, 1_500_000.0].map(bytes),
@@ -294,7 +293,7 @@ mod tests {
         );
         assert_eq!(
             formatter(MetricUnit::PerSecond, Stat::Rate)(21.825),
-            "21.8 /s"
+            "21.8/s"
         );
         assert_eq!(percent(0.99999), "99.999%");
         assert_eq!(csv_number(0.1 + 0.2), "0.3");

@@ -1,4 +1,4 @@
-//! Names of places and namespaces for people.
+//! Names of locations and namespaces for people.
 
 use edgelag_model::topology::Location;
 use edgelag_scenario::text::escape;

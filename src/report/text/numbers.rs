@@ -8,10 +8,10 @@ use edgelag_stats::Estimate;
 pub(crate) const AT_LEAST: &str = "≥";
 /// Stands before a value whose interval is very wide.
 pub const UNCERTAIN: &str = "~";
-/// Stands for a figure that the case does not simulate.
+/// Stands for a metric that the case does not simulate.
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
-/// A value of a figure with its unit, such as `4.8 ms`.
+/// A metric value with its unit, such as `4.8 ms`.
 pub fn amount(metric: Metric, value: f64) -> String {
     amount_with(metric, value, 0)
 }
@@ -39,7 +39,7 @@ pub fn exact_time(seconds: f64) -> String {
     with_unit(rounded, Unit::Seconds)
 }
 
-/// A value of a figure, marked if it is only a lower bound. If rare operations leave a time
+/// A metric value, marked if it is only a lower bound. If rare operations leave a time
 /// open between two bounds, it has both, such as `4.8 s (≤ 15 s)`.
 pub fn value_text(metric: Metric, value: &MetricValue, extra_digits: u8) -> String {
     let text = amount_with(metric, value.value(), extra_digits);

@@ -56,7 +56,7 @@ fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
         errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
     if purge.lease && !rules.coalesce {
-        let message = "`purge.lease` needs `coalesce`: it allows one fetch of a key at a time";
+        let message = "`purge.lease` needs `coalesce`: it allows one fetch per key at a time";
         errors.push(Diagnostic::unlabeled(message, tier.span()));
     }
 }

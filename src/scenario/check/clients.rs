@@ -12,7 +12,7 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, SourceRange};
 
-/// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the places that
+/// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the spans that
 /// errors point at, and `population` has the mix of operations even if a trace determines it.
 #[derive(Clone, Copy)]
 pub(crate) struct ResolvedClients<'a> {
@@ -179,7 +179,7 @@ pub(super) fn check_retry_count(rule: &Retries, span: SourceRange, errors: &mut 
 pub(super) fn check_token(token: &Spanned<Token>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
     if policy.read_path() != ReadPath::Local {
         errors.push(Diagnostic::new_with_help(
-            "`token` needs a policy in which a single replica answers each read",
+            "`token` needs a policy in which a single replica serves each read",
             token.span(),
             "use primary-backup, multi-primary, gossip, or consensus with reads = \"local\"",
         ));
@@ -227,7 +227,7 @@ fn check_primary_after_write(
         );
     } else if policy.coupling() == Some(Coupling::Past) {
         reject(
-            "does not help with `reads.past`: the leader also answers from the past",
+            "does not help with `reads.past`: the leader also serves past versions",
             "use reads = \"local\", or remove `primary_after_write`",
         );
     }
@@ -242,7 +242,7 @@ fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut
 
     if clients.population.mix.share(OpKind::Update) == 0.0 {
         let help = if clients.spec.steps.is_some() {
-            "for a wait between steps, set `after` of the later one"
+            "for a wait between steps, set `after` on the later one"
         } else {
             "add them to the mix, or remove `think`"
         };

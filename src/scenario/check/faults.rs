@@ -112,8 +112,8 @@ fn check_lost_disks(namespace: &Namespace, span: SourceRange, errors: &mut Vec<D
     }
 
     let message = format!(
-        "replicas of `{}` cannot lose their disks: merging replicas need the record of the writes \
-         that each one has coordinated",
+        "replicas of `{}` cannot lose their disks: merging replicas need a record of the writes \
+         they coordinated",
         namespace.name
     );
     errors.push(Diagnostic::new_with_help(

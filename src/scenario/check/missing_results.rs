@@ -59,7 +59,7 @@ pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
     warnings
 }
 
-/// The reason why this case has no value for a figure; `None` if it may have one.
+/// The reason why this case has no value for a metric; `None` if it may have one.
 pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
     if selection.metric.is_of_flows() {
         return why_no_flow_value(case, selection);
@@ -97,7 +97,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
     first_reason
 }
 
-/// The reason why no selected flow has a value for a figure; `None` if one may have it.
+/// The reason why no selected flow has a value for a metric; `None` if one may have it.
 fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
     let mut flows = case.selected_flows(selection);
     if flows.is_empty() {
@@ -144,7 +144,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
             flows.iter().any(can_fail),
             "can fail, or requires a version that changes",
         ),
-        Prerequisite::FlowFailures => (flows.iter().any(can_fail), "can break for this cause"),
+        Prerequisite::FlowFailures => (flows.iter().any(can_fail), "can fail for this reason"),
         _ => return None,
     };
     if is_present {
@@ -237,7 +237,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         && namespace.visibility.followed_share == Probability::ZERO
     {
         return Some(format!(
-            "`{name}` has no writes that are followed, so `staleness` has only a maximum"
+            "`{name}` has no tracked writes, so `staleness` has only a maximum"
         ));
     }
 
@@ -247,7 +247,7 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         && let Some(price) = &namespace.price
         && !price.parts.iter().any(|(priced, _)| *priced == item)
     {
-        return Some(format!("`{name}` has no price of {}", item.name()));
+        return Some(format!("`{name}` has no price for {}", item.name()));
     }
     None
 }
@@ -274,7 +274,7 @@ fn missing_feature(
             local.is_some() && edge.is_some(),
             "no edge caches behind local caches",
         ),
-        Prerequisite::UpperTier => (upper.is_some(), "no upper tier of caches"),
+        Prerequisite::UpperTier => (upper.is_some(), "no upper cache tier"),
         Prerequisite::Polling => (namespace.polls(), "nothing that polls"),
         Prerequisite::EdgePurges => (
             edge.is_some_and(|edge| edge.purge.is_some()),
@@ -361,7 +361,7 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         MetricName::MonotonicWritesViolations | MetricName::WritesFollowReadsViolations
     );
     if spans_keys && case.sample.is_some() && !operations.contains(&OpLabel::WRITE) {
-        return Some("reads violate it across keys, which a sample cannot judge".to_owned());
+        return Some("reads violate it across keys, which a sample cannot check".to_owned());
     }
 
     let counts_any_of = |mix: &Mix| {

@@ -38,9 +38,8 @@ pub(crate) fn check_table_names<'a>(
             errors.push(Diagnostic::from_problem(problem, name.span()));
         }
         if let Some(similar) = earlier_names.add(name.get_ref()) {
-            let message = format!(
-                "two names differ only in upper and lower case; the other one is `{similar}`"
-            );
+            let message =
+                format!("two names differ only in capitalization; the other one is `{similar}`");
             errors.push(Diagnostic::unlabeled(message, name.span()));
         }
     }

@@ -112,8 +112,7 @@ fn check_updates(
     }
     if spec.conflict_rule().uses_clocks() {
         let message = format!(
-            "`{mode}` decides by the order of writes at one replica, but `conflicts` decides by \
-             clocks"
+            "`{mode}` relies on the write order at one replica, but `conflicts` relies on clocks"
         );
         let help = "remove `conflicts` or `updates`";
         errors.push(Diagnostic::new_with_help(message, updates.span(), help));

@@ -35,7 +35,7 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
         count += list.get_ref().len().min(MAX_STEPS);
         if count > STEPS {
             let message = format!("the steps of all clients exceed the limit of {STEPS}");
-            let help = "join clients that have the same steps; `at` can list several locations";
+            let help = "merge clients that have the same steps; `at` can list several locations";
             return Err(Diagnostic::new_with_help(message, list.span(), help));
         }
     }
@@ -106,7 +106,7 @@ fn check_other_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     reject("namespace", span_of(spec.namespace.as_ref()), remove);
     reject("mix", span_of(spec.mix.as_ref()), remove);
     if let Some(rate) = spec.total_rates().next() {
-        let help = "say how many flows begin: arrivals.poisson = \"10/s\"";
+        let help = "set the arrival rate: arrivals.poisson = \"10/s\"";
         reject(rate.key(), Some(rate.span), help);
     }
 
@@ -120,7 +120,7 @@ fn check_first_step(first: &StepSpec, errors: &mut Vec<Diagnostic>) {
         errors.push(Diagnostic::new_with_help(
             "the first step cannot have `at`: it happens where the flow begins",
             at.span(),
-            "set `at` of the clients",
+            "set `at` on the clients",
         ));
     }
     if let Some(after) = &first.after {
@@ -151,7 +151,7 @@ fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
                 second.kind.name()
             ),
             second.namespace.span(),
-            "make two steps of it",
+            "split it into two steps",
         ));
     }
 
@@ -175,9 +175,9 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
 
     if rule.budget.is_some() {
         errors.push(Diagnostic::new_with_help(
-            "the retries of a step have no `budget`",
+            "step retries cannot have a `budget`",
             retries.span(),
-            "remove it; `retries` of the clients can have one, for failed operations",
+            "remove it; client `retries` can have one for failed operations",
         ));
     }
 
@@ -258,7 +258,7 @@ fn check_operations(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut
                      {MAX_OPERATIONS}"
                 ),
                 step.span(),
-                "use fewer `keys` or `retries`; those of the step and of the clients multiply",
+                "use fewer `keys` or `retries`; step and client retries multiply",
             ));
             return;
         }
@@ -291,7 +291,7 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
 
 /// Checks that the namespaces of each flow hold the same items, and can tell their versions apart.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    // A wrong number of keys concerns all steps in its namespace, but is one mistake.
+    // A wrong number of keys concerns all steps in its namespace, but is one error.
     let mut miscounted = BTreeSet::new();
 
     for flow in &case.flows {
@@ -331,12 +331,12 @@ fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Di
 
     Some(Diagnostic::new_with_help(
         format!(
-            "the replication policy of `{}` has no such read",
+            "the replication policy of `{}` does not support this read",
             namespace.name
         ),
         fallback.span(),
-        "\"primary\" needs primary-backup, single, or consensus that reads the present; \
-         \"quorum\" needs quorum or stores",
+        "\"primary\" needs primary-backup, single, or consensus without `reads.past`; \"quorum\" \
+         needs quorum or stores",
     ))
 }
 
@@ -404,7 +404,7 @@ fn different_items_error(
     let needed = items_of(first) * usize::from(step.key.of);
     Some(Diagnostic::new_with_help(
         format!(
-            "the steps of a flow need equally many keys, but {} and {}",
+            "the steps of a flow need the same number of keys, but {} and {}",
             describe(first),
             describe(step)
         ),

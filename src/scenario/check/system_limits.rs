@@ -163,7 +163,7 @@ pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
         for ExceededLimit { key, text, source } in describe_excesses(case, index, "") {
             warnings.push(Warning {
                 subject: format!("{key} of {name} in {source}"),
-                text: format!("beyond a limit of the system: `{name}` has {text} ({source})"),
+                text: format!("system limit violated: `{name}` has {text} ({source})"),
             });
         }
     }

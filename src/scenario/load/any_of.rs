@@ -62,7 +62,7 @@ pub(super) fn losses(
     let limit = file.limits.cases;
     if (earlier_cases + names.len()) as u64 > limit {
         let message = format!("with `any_of`, the run has more than {limit} cases");
-        let help = "name fewer locations, or raise the limit: [limits] cases = …";
+        let help = "list fewer locations, or raise the limit: [limits] cases = …";
         return Err(Diagnostic::new_with_help(message, span, help).into());
     }
 

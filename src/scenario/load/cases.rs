@@ -517,7 +517,7 @@ fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
         Some(system) => Err(Diagnostic::new_with_help(
             "`system` cannot be varied together with other keys",
             system.span(),
-            "give it an axis of its own, or use variants: [variant.NAME] system = …",
+            "put it on a separate axis, or use variants: [variant.NAME] system = …",
         )),
         None => Ok(()),
     }
@@ -580,7 +580,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
 fn check_countable(case: &Case, document: &Document) -> Result<(), Diagnostic> {
     let refusal = |what: &str, operations: f64, most: f64, help: &str| {
         let message = format!(
-            "{what} would stand for {operations:.1e} operations; at most {most:.0e} can be counted"
+            "{what} would represent {operations:.1e} operations; at most {most:.0e} can be counted"
         );
         Err(Diagnostic::new_with_help(
             message,

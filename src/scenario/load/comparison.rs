@@ -113,7 +113,7 @@ pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<String> {
     {
         let first = *first_with_text.entry(merged_toml).or_insert(name);
         if first != name {
-            warnings.push(format!("the variants `{first}` and `{name}` are equal"));
+            warnings.push(format!("the variants `{first}` and `{name}` are identical"));
         }
     }
     warnings
@@ -135,7 +135,7 @@ pub(super) fn different_times_note(cases: &[Case]) -> Option<String> {
         intervals.push(format!("`{}` from {start} s to {end} s", case.label));
     }
     Some(format!(
-        "the variants are measured over different times: {}",
+        "the variants are measured over different periods: {}",
         intervals.join(", ")
     ))
 }

@@ -172,7 +172,7 @@ impl Substitution<'_> {
             };
 
             // A value that is not replaced is written back, too, so that its lists get sorted.
-            // Errors are never shown, so any place will do.
+            // Errors are never shown, so any span will do.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
                 document.set_value(path, &TEXT_START, value).ok()?;

@@ -107,7 +107,7 @@ pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, P
     if !is_scenario_file(path) {
         let help = match preset_named(path.trim_start_matches(PRESET_PREFIX)) {
             Some(preset) => format!(
-                "for a preset, write in the namespace: system = \"{}\"",
+                "to use a preset, set it in the namespace: system = \"{}\"",
                 preset.name
             ),
             None => "use a file whose name ends in .toml".to_owned(),

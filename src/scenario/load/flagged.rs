@@ -162,7 +162,7 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
 
         if is_overridden && has_effect {
             let message = format!(
-                "a flag changes a part of `{}`, which the sweep varies",
+                "a flag changes part of `{}`, which the sweep varies",
                 dotted(path)
             );
             let help = "change the values of the sweep, or remove it: --set sweep={}";

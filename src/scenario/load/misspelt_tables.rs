@@ -11,7 +11,7 @@ const SECTIONS: [&str; 5] = ["namespace", "client", "peak", "fault", "site"];
 pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnostics {
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
     for section in SECTIONS {
-        // A table without a text of its own has the place of its key.
+        // A table without a text of its own has the span of its key.
         let created = document
             .entries(section)
             .filter(|entry| entry.node.span == entry.key_span);

@@ -107,7 +107,7 @@ fn check_path(path: &[Segment], scenario: &Shape) -> Result<(), Diagnostic> {
 }
 
 /// Wraps a value in one table for each key of its path. Tables that already exist in `lower` keep
-/// their places, so that errors about them still point to where they are written.
+/// their spans, so that errors about them still point to where they are written.
 fn nest(path: &[Segment], value: Node, lower: Option<&Node>) -> Node {
     let Some((first, rest)) = path.split_first() else {
         return value;

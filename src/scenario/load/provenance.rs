@@ -1,4 +1,4 @@
-//! The merged scenario, each value with the place that it comes from.
+//! The merged scenario, each value with its source.
 
 use itertools::Itertools;
 
@@ -70,7 +70,7 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
     text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
 }
 
-/// Names the source text in which a place lies. The line number is added if that text has several
+/// Names the source text in which a span lies. The line number is added if that text has several
 /// lines.
 fn describe_source(span: &SourceRange, sources: &SourceMap) -> String {
     let Some(Located { name, text, range }) = sources.locate(span) else {

@@ -1,8 +1,8 @@
-//! `--regions`: moves the replicas of a system to other places, with everything that names them.
+//! `--regions`: moves the replicas of a system to other locations, with everything that names them.
 //!
-//! The location of the leader moves to the first place, and the others follow in their order, those
-//! of witnesses last. Each keeps its number of nodes, its roles and its lags. Further places get a
-//! copy of the last location that holds data; locations for which no place is left are dropped.
+//! The leader moves to the first new location, and the others follow in their order, those of
+//! witnesses last. Each keeps its number of nodes, its roles and its lags. Additional locations get
+//! a copy of the last location that holds data; surplus old locations are dropped.
 
 use std::collections::BTreeMap;
 
@@ -29,10 +29,10 @@ const LEARNERS: &str = "consensus.learners";
 /// The policies whose only replica is an origin, which has no copies elsewhere.
 const POLICIES_OF_ORIGINS: [&str; 2] = ["single", "stores"];
 
-/// The places that each old location moves to, by its canonical name; none if it is dropped.
+/// The new locations that each old location moves to, by its canonical name; none if it is dropped.
 type Successors = BTreeMap<String, Vec<String>>;
 
-/// A place of the option.
+/// A location listed in the option.
 struct Region {
     /// The name as the user wrote it.
     name: String,
@@ -42,8 +42,8 @@ struct Region {
 /// The number of replicas in each location or group.
 type Layout = IndexMap<String, u32>;
 
-/// Moves the replicas of all namespaces to the places in `list`, which are separated by commas.
-/// Returns notes on the namespaces that do not get replicas in exactly these places, and on a
+/// Moves the replicas of all namespaces to the locations in `list`, which are separated by commas.
+/// Returns notes on the namespaces that do not get replicas in exactly these locations, and on a
 /// service whose customers cannot choose them.
 pub(super) fn move_replicas(
     document: &mut Document,
@@ -51,7 +51,7 @@ pub(super) fn move_replicas(
     list: &str,
 ) -> Result<Vec<String>, Diagnostics> {
     let list = document.parse_list(origin, "", list)?;
-    let regions = read_spans(&list.items, document)?;
+    let regions = read_regions(&list.items, document)?;
 
     let namespaces = quoted_keys(document, "namespace");
     let mut notes = Vec::new();
@@ -95,12 +95,12 @@ fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
         .is_some_and(|preset| PLACED_BY_VENDOR.contains(&preset))
 }
 
-fn read_spans(items: &[Node], document: &Document) -> Result<Vec<Region>, Diagnostic> {
+fn read_regions(items: &[Node], document: &Document) -> Result<Vec<Region>, Diagnostic> {
     let mut regions: Vec<Region> = Vec::new();
     for item in items {
         let written_at = item.span.clone();
         let Some(name) = item.as_str().filter(|name| !is_group(name, document)) else {
-            let help = "name cities or cloud regions, such as FRA,aws:us-east-1";
+            let help = "use cities or cloud regions, such as FRA,aws:us-east-1";
             return Err(Diagnostic::new_with_help(
                 "expected one location",
                 written_at,
@@ -119,8 +119,8 @@ fn read_spans(items: &[Node], document: &Document) -> Result<Vec<Region>, Diagno
     Ok(regions)
 }
 
-/// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one place. Other
-/// names stay as they are; unknown ones are reported when the case is resolved.
+/// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one location.
+/// Other names stay as they are; unknown ones are reported when the case is resolved.
 fn canonical_name(name: &str, document: &Document) -> String {
     let built_in = |name| match topology::locations_named(name)[..] {
         [location] if !is_own(name, document) => Some(location.name),

@@ -156,11 +156,14 @@ impl Unknown {
             |message: String, help: &str| Diagnostic::new_with_help(message, span.clone(), help);
         if RUN_KEYS.contains(&paths[0][0].key.as_str()) {
             let message = format!("`{setting}` belongs to the run, not to the simulated system");
-            return Err(error(message, "name a setting such as `ttl`, or a metric"));
+            return Err(error(message, "use a setting such as `ttl`, or a metric"));
         }
         let Some((scale, start)) = read_start(&paths[0], document) else {
             let message = format!("`{setting}` has no number to start the search from");
-            return Err(error(message, "set it to a first guess, or name a metric"));
+            return Err(error(
+                message,
+                "set it to an initial guess, or use a metric",
+            ));
         };
 
         // Some numbers, such as the weights of locations, cannot be changed one by one.
@@ -183,7 +186,7 @@ impl Unknown {
             let message = format!("the search for `{setting}` needs a threshold");
             return Err(error(
                 message,
-                "say what must hold: --require 'read.p99 < 100ms'",
+                "add a threshold: --require 'read.p99 < 100ms'",
             ));
         }
 

@@ -28,7 +28,7 @@ enum SettingKind {
     Value,
     /// `key=value,value,…`: a case for each value.
     Values,
-    /// `place,place,…`: where the replicas are.
+    /// `location,location,…`: where the replicas are.
     Regions,
     /// A value for the series of a search at this position.
     SearchValue(usize),
@@ -121,7 +121,7 @@ impl Setting {
         Some(SearchValue { series, text })
     }
 
-    /// The option `--regions`: moves the replicas of all namespaces to these places.
+    /// The option `--regions`: moves the replicas of all namespaces to these locations.
     pub fn regions(regions: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Regions,

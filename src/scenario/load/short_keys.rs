@@ -43,7 +43,7 @@ pub(super) fn full_paths(written: &[Segment], root: &Node) -> Result<Vec<KeyPath
     let paths: Vec<KeyPath> = found.iter().map(|key| key.completed_by(written)).collect();
     if paths.len() > 1 && !are_one_setting(&paths, root) {
         let message = format!("{} keys end with `{}`", paths.len(), dotted(written));
-        let help = format!("write one of them: {}", list(&paths));
+        let help = format!("use one of them: {}", list(&paths));
         return Err(Diagnostic::new_with_help(message, span, help));
     }
     Ok(paths)
@@ -95,7 +95,7 @@ impl Key {
     }
 
     /// The full path for a short path that begins with this key. The keys that the user has not
-    /// written get the place of the first one.
+    /// written get the span of the first one.
     fn completed_by(&self, written: &[Segment]) -> KeyPath {
         let parents = self.path[..self.path.len() - 1].iter().map(|key| Segment {
             key: key.clone(),
@@ -199,7 +199,10 @@ fn unknown_key_error(written: &[Segment], keys: &[Key], span: SourceRange) -> Di
 
     let new_paths = paths_in_new_tables(written, keys);
     if !new_paths.is_empty() {
-        return error.with_help(format!("to add it, write more of it: {}", list(&new_paths)));
+        return error.with_help(format!(
+            "to add it, use a longer path: {}",
+            list(&new_paths)
+        ));
     }
 
     let known: Vec<&str> = keys.iter().map(Key::last).unique().collect();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
 
-/// The most places that an error marks besides its own.
+/// The most spans that an error marks besides its own.
 const MAX_OTHER_SPANS: usize = 3;
 
 /// Explains numbers that name no step, and reports a mistake that several steps share only once.
@@ -36,7 +36,7 @@ fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
     Some(Diagnostic::new_with_help(
         format!("these clients have no step {number}"),
         entry.key_span.clone(),
-        "steps count from 1; to add one, set the whole list: steps = [{ … }, { … }]",
+        "steps are numbered from 1; to add one, set the whole list: steps = [{ … }, { … }]",
     ))
 }
 

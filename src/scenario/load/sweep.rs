@@ -215,7 +215,7 @@ pub(super) fn stands_for_values(node: &Node) -> bool {
 pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<Axis>, Diagnostics> {
     let Some(entries) = table.as_table() else {
         let message = "`sweep` must be a table of lists";
-        let help = "write [sweep] seed = [1, 2, 3]";
+        let help = "use [sweep] seed = [1, 2, 3]";
         return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
     };
 
@@ -395,7 +395,7 @@ impl AxisReader {
     /// Reads the list of keys that the axis `name`, which is written at `span`, changes together.
     fn read_joint_keys(&mut self, name: &str, span: &SourceRange, list: &Node) -> Vec<KeyPath> {
         const EXAMPLE: &str =
-            "write ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
+            "use ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
 
         let list = list.as_array().unwrap_or_default();
         if list.is_empty() || list.iter().any(|item| item.as_str().is_none()) {

@@ -146,7 +146,7 @@ impl Systems {
                     && rival.has_cache(tier)
                 {
                     let message = format!(
-                        "`cache.{tier}` fits `{}`, but `{}` has no such cache",
+                        "`cache.{tier}` applies to `{}`, but `{}` has no such cache",
                         rival.name, system.name
                     );
                     let help = "remove it, or give each system its own settings in a variant: \
@@ -260,8 +260,8 @@ fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
         let is_of_scenario = scenario.has_field(key) && !namespace.has_field(key);
         if is_of_scenario || WORKLOAD_KEYS.contains(&key.as_str()) {
             let message = format!("`{name}` is not a system: it sets `{key}`");
-            let help = "a system has only the store's keys of a namespace; for an example, run \
-                        `edgelag list presets etcd`";
+            let help = "a system can only set the namespace keys that describe the store; \
+                        for an example, run `edgelag list presets etcd`";
             return Err(Diagnostic::new_with_help(message, key_span.clone(), help));
         }
     }

@@ -49,7 +49,7 @@ pub enum Topic {
     ClockSkew,
     /// Where replicas are.
     ReplicaLocations,
-    /// The places that a preset defines, such as zones.
+    /// The locations that a preset defines, such as zones.
     Zones,
     /// Any other key of replication, conflicts and updates.
     ReplicationRules,
@@ -88,15 +88,15 @@ impl Topic {
             Topic::StaleWhileRevalidate => "stale-while-revalidate",
             Topic::StaleIfError => "stale-if-error",
             Topic::PurgeDelay => "purge delay",
-            Topic::PurgeLoss => "share of lost purges",
-            Topic::WriteThrough => "share of write-through",
+            Topic::PurgeLoss => "purge loss rate",
+            Topic::WriteThrough => "write-through ratio",
             Topic::CacheLocations => "cache locations",
             Topic::CacheRules => "cache rules",
             Topic::Lag | Topic::ReplayLag => "replication lag",
             Topic::SyncInterval => "replication interval",
             Topic::RepairDelay => "repair time",
             Topic::ReadAge => "age of reads",
-            Topic::ChangeDelay => "delay of the change feed",
+            Topic::ChangeDelay => "change feed delay",
             Topic::FailoverTime => "failover time",
             Topic::FenceTime => "time until fencing",
             Topic::CommitWait => "commit wait",

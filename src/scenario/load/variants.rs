@@ -12,8 +12,7 @@ const SHARED_KEYS: [&str; 4] = ["seed", "trials", "title", "limits"];
 /// The most keys of one variant. Each is searched for in the whole scenario.
 const MAX_EDITS: usize = 200;
 
-const EXAMPLE: &str =
-    "write the changes of each variant in its table: [variant.NAME] ttl = \"30s\"";
+const EXAMPLE: &str = "put each variant's changes in its own table: [variant.NAME] ttl = \"30s\"";
 
 /// An entry of the table `variant`. A scenario without that table has one, without name or edits.
 #[derive(Default)]
@@ -76,9 +75,7 @@ fn check_variant_name<'a>(
         errors.push(Diagnostic::from_problem(problem, variant.key_span.clone()));
     }
     if let Some(similar) = earlier_names.add(&variant.key) {
-        let message = format!(
-            "the name of this variant differs from `{similar}` only in upper and lower case"
-        );
+        let message = format!("this variant name differs from `{similar}` only in capitalization");
         errors.push(Diagnostic::unlabeled(message, variant.key_span.clone()));
     }
 }

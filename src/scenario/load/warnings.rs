@@ -18,7 +18,7 @@ use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_w
 use crate::start::fault_warnings;
 use crate::text::quoted;
 
-/// Whether an answer will follow the warnings.
+/// Whether a summary will follow the warnings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Occasion {
     Check,
@@ -32,7 +32,7 @@ impl Scenario {
         self.warnings_for(Occasion::Check)
     }
 
-    /// The warnings without what the answer of a run says better: overloaded servers and exceeded
+    /// The warnings without what the run summary says better: overloaded servers and exceeded
     /// limits of systems.
     pub fn warnings_besides_summary(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)

@@ -10,7 +10,7 @@ pub enum Evidence {
     Published,
     /// We or others have measured it: `MEASURED [1]`.
     Measured,
-    /// It was chosen so that a published figure is met: `FITTED to [1]`.
+    /// It was chosen to match a published value: `FITTED to [1]`.
     Fitted,
     /// Nothing published or measured fixes it: `ASSUMPTION`. A published bound, or a time that is
     /// called typical, does not fix a distribution.
@@ -87,7 +87,7 @@ impl Evidence {
     }
 }
 
-/// The comment lines directly above a place, followed by the comments in its own lines.
+/// The comment lines directly above a span, followed by the comments in its own lines.
 fn comments_at(text: &str, span: Range<usize>) -> String {
     let start = text[..span.start].rfind('\n').map_or(0, |end| end + 1);
     let rest_of_line = text[span.end..].lines().next().unwrap_or_default();

@@ -25,10 +25,7 @@ pub(super) fn resolve_change_stream(
     let source = find_namespace(&spec.namespace, file, errors)?;
     if original_source(file, source).is_none() {
         errors.push(Diagnostic::new_with_help(
-            format!(
-                "the writes of `{}` arrive from itself",
-                file.namespace_name(receiver)
-            ),
+            format!("`{}` is its own source", file.namespace_name(receiver)),
             spec.namespace.span(),
             "name a namespace that clients write to",
         ));
@@ -40,7 +37,7 @@ pub(super) fn resolve_change_stream(
             && conflicts.get_ref().merges()
         {
             errors.push(Diagnostic::new_with_help(
-                "a stream of changes needs an order of all writes, but these replicas merge them",
+                "a change stream needs a total order of writes, but these replicas merge them",
                 conflicts.span(),
                 "remove `conflicts` or `source`",
             ));
@@ -209,7 +206,7 @@ fn check_no_writers(
                 "clients write to `{}`, but its writes come from `{}`",
                 receiver.name, source.name
             );
-            let help = format!("let them write to `{}`, or remove `source`", source.name);
+            let help = format!("have them write to `{}`, or remove `source`", source.name);
             errors.push(Diagnostic::new_with_help(message, name.span(), help));
         }
     }
@@ -227,10 +224,7 @@ fn check_paused_streams(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
                 && file.namespace_at(namespace).source.is_none()
             {
                 errors.push(Diagnostic::new_with_help(
-                    format!(
-                        "`{}` has no `source` whose changes could be paused",
-                        name.get_ref()
-                    ),
+                    format!("`{}` has no `source` to pause", name.get_ref()),
                     name.span(),
                     "name a namespace with `source`",
                 ));

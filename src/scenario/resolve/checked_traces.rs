@@ -311,8 +311,8 @@ impl BadRowGroup {
     fn describe(&self, file: &str) -> String {
         let others = match self.count - 1 {
             0 => String::new(),
-            1 => " (also 1 other row)".to_owned(),
-            others => format!(" (also {others} other rows)"),
+            1 => " (and 1 other row)".to_owned(),
+            others => format!(" (and {others} other rows)"),
         };
         format!("{file}:{}: {}{others}", self.first.line, self.first.problem)
     }
@@ -355,7 +355,7 @@ fn check_rows(
                 1 => format!("`{file}` has 1 row that cannot be replayed"),
                 bad => format!("`{file}` has {bad} rows that cannot be replayed"),
             };
-            let advice = "correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)";
+            let advice = "fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)";
             let mut help = list_bad_rows(tally, file);
             help.push(advice.to_owned());
             return Err(TraceError { message, help });
@@ -405,7 +405,7 @@ fn finish_rows(
     let Some(rows) = replayed.finish(count, sha256) else {
         let millions = COMPACT_TRACE_ROWS as f64 / 1e6;
         let message = format!(
-            "`resolution` needs at most {millions:.1} million rows before the end of the trial"
+            "`resolution` supports at most {millions:.1} million rows before the end of the trial"
         );
         return Err(Problem::new(message).help("set a shorter duration"));
     };

@@ -525,7 +525,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
             Diagnostic::new_with_help(
                 "a fault that occurs once needs a fixed duration",
                 lasting.span(),
-                "set one time, such as \"30s\", or let the fault recur with `rate`",
+                "set a single duration, such as \"30s\", or let the fault recur with `rate`",
             )
         })?,
         None => Duration::MAX,
@@ -620,7 +620,7 @@ fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
             reject(message, spec.what.span());
         }
         FaultKindSpec::Clock(clock) if clock.drift_ppm.is_some() => {
-            let message = "`drift_ppm` has no steady state: the error of the clocks keeps growing";
+            let message = "`drift_ppm` has no steady state: the clock error keeps growing";
             reject(message, spec.what.span());
         }
         _ => {}

@@ -64,7 +64,7 @@ pub(super) struct LocationTable<'a> {
     used_names: IndexSet<String>,
     /// The group `replicas`: the locations of the replicas of all namespaces.
     replicas: IndexSet<LocationIx>,
-    /// The locations and territories that clients name, each with the place of its first use. They
+    /// The locations and territories that clients name, each with the span of its first use. They
     /// form the group `edges` if the scenario does not define that group.
     default_edges: IndexMap<String, SourceRange>,
     purpose: Purpose,
@@ -151,7 +151,7 @@ impl<'a> LocationTable<'a> {
         for number in 1..=count {
             let node = self.used[location].node(location, number);
             if self.own.contains_key(&node.name) {
-                let message = format!("`{}` is both a node and an own location", node.name);
+                let message = format!("`{}` is both a node and a custom location", node.name);
                 let help = "rename it under [locations.own]";
                 return Err(Diagnostic::new_with_help(message, span.clone(), help));
             }
@@ -310,7 +310,7 @@ impl<'a> LocationTable<'a> {
                 let mut cities = cities.map(|city| format!("{:?}", city.location.name));
                 errors.push(Diagnostic::new_with_help(
                     format!(
-                        "`{}` stands for weighted cities, but these locations have no weights",
+                        "`{}` expands to weighted cities, but these locations have no weights",
                         name.get_ref()
                     ),
                     name.span(),
@@ -658,7 +658,7 @@ fn resolve_own_location(
     check_name(name)?;
     if let Some(similar_name) = similar_name {
         return Err(Problem::new(format!(
-            "the name of this location differs from `{similar_name}` only in upper and lower case"
+            "this location name differs from `{similar_name}` only in capitalization"
         )));
     }
     if topology::find(name).is_some() || GROUP_NAMES.contains(&name) {

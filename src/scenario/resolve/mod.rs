@@ -129,7 +129,7 @@ pub(crate) fn resolve(
     case.rounds = choose_rounds(&case, file);
     if is_sized && let Some(effort) = missing_effort(&case) {
         return Err(Diagnostic::new_with_help(
-            "this traffic takes too long to simulate until it has settled",
+            "this traffic takes too long to simulate to a steady state",
             document.span_of("client"),
             format!("allow more time with --effort {effort}"),
         )
@@ -415,7 +415,7 @@ fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) 
     let Some(effort) = &file.effort else { return };
     if file.trials.is_some() {
         errors.push(Diagnostic::new_with_help(
-            "`effort` has no effect: `trials` fixes the work",
+            "`effort` has no effect: `trials` already sets the amount of work",
             effort.span(),
             "remove one of them",
         ));

@@ -393,7 +393,7 @@ impl<'a> NamespaceContext<'a> {
         is_needed.then_some(DEFAULT_TIMEOUT)
     }
 
-    /// Whether an operation may end without an answer, for any reason.
+    /// Whether an operation may end without a response, for any reason.
     fn may_fail(&self, placement: &Placement, policy: &Policy, upper: Option<&UpperTier>) -> bool {
         let spec = self.spec();
         let upper_may_reject = upper.is_some_and(|upper| self.sites.any_bounded_queue(&upper.at));

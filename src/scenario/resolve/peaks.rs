@@ -79,7 +79,7 @@ fn check_overlaps(peaks: &[WrittenPeak], errors: &mut Vec<Diagnostic>) {
                 later.peak.name, earlier.peak.name
             );
             let end = earlier.peak.until.since(Time::ZERO);
-            let help = format!("let it start at {end} or later");
+            let help = format!("start it at {end} or later");
             errors.push(Diagnostic::new_with_help(message, later.span.clone(), help));
         }
     }
@@ -102,8 +102,8 @@ fn check_clients(
     let pairs = peak_count * locations;
     if pairs > PEAK_STREAMS {
         let message = format!(
-            "{peak_count} peaks with {locations} locations of clients make {pairs} pairs; the \
-             limit is {PEAK_STREAMS}"
+            "{peak_count} peaks with {locations} client locations make {pairs} pairs; the limit is \
+             {PEAK_STREAMS}"
         );
         return Err(Problem::new(message).help("use fewer peaks, clients or locations"));
     }

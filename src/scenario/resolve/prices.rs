@@ -1,4 +1,4 @@
-//! Resolves the prices of a namespace: a published price list, own figures, or both.
+//! Resolves the prices of a namespace: a published price list, custom prices, or both.
 
 use edgelag_base::Spanned;
 use edgelag_base::geography::great_circle_km;

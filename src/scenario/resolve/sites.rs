@@ -158,7 +158,7 @@ fn check_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnost
         && spec.capacity.is_none();
     if is_empty {
         errors.push(Diagnostic::new_with_help(
-            "this site sets no properties of its locations",
+            "this site sets no properties",
             name.span(),
             "set `servers`, `service`, `bandwidth` or `capacity`",
         ));

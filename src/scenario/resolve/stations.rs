@@ -325,7 +325,7 @@ impl Effect {
             (Effect::None, Some(servers), _) => (
                 servers,
                 "`servers` has no effect without `service`",
-                "add the time that a request takes, such as service = \"4ms\"",
+                "add a service time, such as service = \"4ms\"",
             ),
             (Effect::None, None, Some(queue)) => (
                 queue,

@@ -122,7 +122,7 @@ impl<'a> CaseTraces<'a> {
         };
 
         if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {
-            // The default of `keys` has no place in the text.
+            // The default of `keys` has no span in the source.
             let error = if spec.keys.span().is_empty() {
                 Diagnostic::unlabeled("missing key `keys`", name.span())
             } else {

@@ -96,7 +96,7 @@ impl TrafficContext<'_> {
                 errors.push(Diagnostic::new_with_help(
                     "these clients have `steps`, but no `arrivals`",
                     self.spec.at.span(),
-                    "say how many flows begin: arrivals.poisson = \"10/s\"",
+                    "set the arrival rate: arrivals.poisson = \"10/s\"",
                 ));
                 ClientTraffic::default()
             }
@@ -128,7 +128,7 @@ impl TrafficContext<'_> {
 
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
             errors.push(Diagnostic::new_with_help(
-                "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
+                "YCSB workload D reads the newest keys, but key popularity is constant",
                 self.spec.mix.as_ref().map_or(NO_SPAN, Spanned::span),
                 "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
                  or use mix B",
@@ -435,9 +435,9 @@ impl TrafficContext<'_> {
         }
         if let Some(mix) = &self.spec.mix {
             errors.push(Diagnostic::new_with_help(
-                "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
+                "`mix` and `trace` cannot be combined: a trace sets the operation types",
                 mix.span(),
-                "remove `mix`; in a trace without a column of operations, all rows are reads",
+                "remove `mix`; in a trace without an operation column, all rows are reads",
             ));
         }
         if let Some(day) = &self.spec.day {
@@ -457,7 +457,7 @@ impl TrafficContext<'_> {
             errors.push(Diagnostic::new_with_help(
                 "the weights in `at` have no effect: the rows of the trace name their locations",
                 self.spec.at.span(),
-                "list the locations without weights, or remove the trace's column of locations",
+                "list the locations without weights, or remove the trace's location column",
             ));
         }
         if let Some(hedge) = &self.spec.hedge

@@ -43,7 +43,7 @@ pub(super) struct VisibilityContext<'a> {
     /// The rules of all tiers of caches.
     pub(super) tiers: Vec<&'a TierSpec>,
     pub(super) policy: &'a Policy,
-    /// Whether an operation may end without an answer.
+    /// Whether an operation may end without a response.
     pub(super) may_fail: bool,
     pub(super) warmup: Time,
     pub(super) duration: Time,
@@ -69,7 +69,7 @@ impl VisibilityContext<'_> {
         delays.sort_unstable();
         delays.dedup();
 
-        // Where writes are followed, no figure or chart needs probes.
+        // Where writes are tracked, no metric or chart needs probes.
         let is_asked_to_probe = spec.delays.is_some() || spec.from.is_some();
         let probed_share = spec.writes.unwrap_or_else(|| {
             if is_asked_to_probe || !self.can_follow_writes() {
@@ -187,7 +187,7 @@ impl VisibilityContext<'_> {
 
         if !self.tiers.is_empty() {
             report(
-                "isolated writes need reads directly from replicas, but this namespace has caches",
+                "isolated writes need direct reads from replicas, but this namespace has caches",
                 "remove `isolated_writes`; probes and reads measure visibility behind caches",
             );
         }
@@ -207,7 +207,7 @@ impl VisibilityContext<'_> {
 
         if self.may_fail {
             report(
-                "isolated writes cannot fail, but requests of this namespace can",
+                "isolated writes cannot fail, but requests to this namespace can",
                 "remove `isolated_writes`; they ignore faults, timeouts and quotas",
             );
         }

@@ -23,8 +23,8 @@ const SHARE_OF_MANY_KEYS: f64 = 0.01;
 const SHARE_OF_BUSY_CLIENTS: f64 = 0.001;
 
 /// The fixes that change no rate, key or cache.
-const SHORTER_OR_SPLIT: &str = "a shorter `duration` keeps hits and stale reads, but widens the \
-                                intervals; `--shard` spreads the trials over machines";
+const SHORTER_OR_SPLIT: &str = "a shorter `duration` preserves the hit ratio and stale read rate, \
+                                but widens the CIs; `--shard` spreads the trials over machines";
 
 /// Why a case simulates as much as it does.
 struct Excess {
@@ -116,10 +116,9 @@ fn excess_of(case: &Case) -> Option<Excess> {
     }
     if work_for_hedges(case) > case.simulated_operations() / FAR_LARGER {
         let obstacle = SamplingObstacle {
-            reason: "each city and coordinator must learn the quantile after which it hedges"
-                .to_owned(),
+            reason: "each location and coordinator must learn its hedging quantile".to_owned(),
             key: String::new(),
-            fix: "hedge after a fixed time; it then no longer follows the latencies".to_owned(),
+            fix: "hedge after a fixed delay, which does not adapt to latency".to_owned(),
         };
         return excess("a sample needs many reads", obstacle);
     }
@@ -131,15 +130,15 @@ fn excess_of(case: &Case) -> Option<Excess> {
     }
 
     let obstacle = SamplingObstacle {
-        reason: "it has all writes and fetches of the hottest keys, during the warm-up, faults \
-                 and peaks, and for some TTLs"
+        reason: "it includes all writes and fetches of the hottest keys, during the warm-up, \
+                 faults and peaks, and for several TTLs"
             .to_owned(),
         key: String::new(),
-        fix: "shorten the warm-up, faults and peaks if they outlast some TTLs; their share of \
-                 the whole run then falls"
+        fix: "shorten the warm-up, faults and peaks if they outlast several TTLs; this reduces \
+              their share of the run"
             .to_owned(),
     };
-    excess("no true sample is smaller", obstacle)
+    excess("the sample cannot be smaller", obstacle)
 }
 
 /// The obstacle of caches that are so small that few keys can stand for many.
@@ -151,12 +150,12 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
         if least_keys >= SHARE_OF_MANY_KEYS * case.simulated_operations() {
             return Some(SamplingObstacle {
                 reason: format!(
-                    "the caches of namespace `{}` are so small that one key can stand for at most \
+                    "the caches of namespace `{}` are so small that one key can represent at most \
                      {widest}",
                     namespace.name
                 ),
                 key: "*.capacity".to_owned(),
-                fix: "remove their limit; more reads then hit, and more are stale".to_owned(),
+                fix: "remove their limit; this increases cache hits and stale reads".to_owned(),
             });
         }
     }
@@ -165,7 +164,7 @@ fn small_caches(case: &Case) -> Option<SamplingObstacle> {
 
 fn with_span_of(error: Diagnostic, obstacle: &SamplingObstacle, document: &Document) -> Diagnostic {
     match written_key(obstacle, document) {
-        Some(key) => error.with_secondary(document.span_of(&key), "the obstacle"),
+        Some(key) => error.with_secondary(document.span_of(&key), "caused by this"),
         None => error,
     }
 }

@@ -16,7 +16,7 @@ use edgelag_model::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
 use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::workload::OpKind;
 
-use crate::start::longest_lead;
+use crate::start::longest_settling_time;
 
 /// Even without caches and lags, operations are in flight for a moment.
 const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
@@ -55,10 +55,10 @@ pub(super) fn margin(case: &Case) -> Duration {
         }
     }
 
-    // Most messages take a moment, which the lead covers.
+    // Most messages take a moment, which the settling time covers.
     of_writes += case.network.rare_extra_delay(COVERED_WAITS);
 
-    let of_caches = longest_lead(case).max(MIN_MARGIN);
+    let of_caches = longest_settling_time(case).max(MIN_MARGIN);
     (of_clients + of_writes + of_caches).max(of_quotas)
 }
 

@@ -33,7 +33,7 @@ const WORK_OF_A_FETCH: f64 = 2.0;
 /// writes. It is at most a quarter.
 const SHARED_VARIANCE: f64 = 0.1;
 
-/// Writes have figures of their own, however rare they are. Their relative error counts this much
+/// Writes have metrics of their own, however rare they are. Their relative error counts this much
 /// beside that of reads.
 const IMPORTANCE_OF_WRITES: f64 = 0.1;
 

@@ -24,15 +24,15 @@ use crate::text::SourceRange;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientSpec {
-    /// Their locations: one, a list with equal shares of the traffic, or weights such as
-    /// `{ US = 50, Europe = 35, Tokyo = 15 }`. A country, a continent or `"world"` stands for some
-    /// of its cities, weighted by population. `"edges"` and `"replicas"` are groups, too.
+    /// Their locations: one, a list with equal shares of the traffic, or weights such as `{ US =
+    /// 50, Europe = 35, Tokyo = 15 }`. A country, a continent or `"world"` expands to some of its
+    /// cities, weighted by population. `"edges"` and `"replicas"` are groups, too.
     pub(crate) at: Spanned<ClientLocationsSpec>,
     /// The namespace that they use. Required if there are several, unless they have `steps`.
     pub(crate) namespace: Option<Spanned<String>>,
     /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
     /// locations, or by weight, and arrive as a Poisson process. Set either total rates, or
-    /// `arrivals` and `mix`. To change an inherited form, set both keys of the other one.
+    /// `arrivals` and `mix`. To switch from an inherited form, set both keys of the new one.
     #[schemars(extend("x-replaces" = ["arrivals", "trace"]))]
     pub(crate) reads: Option<Spanned<Rate>>,
     /// Total rate of writes, as for `reads`; 0 by default.
@@ -44,7 +44,7 @@ pub(crate) struct ClientSpec {
     /// Total rate of deletes, as for `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) deletes: Option<Spanned<Rate>>,
-    /// When operations start, over all locations; instead of rates such as `reads`.
+    /// The arrival process across all locations, as an alternative to rates such as `reads`.
     #[schemars(extend("x-replaces" = ["reads", "trace"]))]
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
     /// A recorded trace to replay, instead of total rates, `arrivals`, `mix` and `day`. If this
@@ -73,7 +73,7 @@ pub(crate) struct ClientSpec {
     /// How these clients choose the keys that they write, update and delete; by default the same as
     /// `keys`. With `shuffled = true`, the most written keys differ from the most read keys.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
-    /// Time between the get and the put of an update, such as the time in which a user edits a
+    /// Time between the get and the put of an update, such as the time a user spends editing a
     /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
     /// the put separately.
     pub(crate) think: Option<Spanned<Dist<Duration>>>,
@@ -104,7 +104,7 @@ pub(crate) struct ClientSpec {
 }
 
 impl ClientSpec {
-    /// Whether each client starts its next operation only after the answer to the last one.
+    /// Whether each client starts its next operation only after the previous response.
     pub(crate) fn is_closed_loop(&self) -> bool {
         matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
     }
@@ -198,12 +198,12 @@ impl TotalRate {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
-    /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
+    /// Start time within a trial. By default, it is centered in the measured time.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Duration,
-    /// Time in which the traffic rises linearly at the start, and falls at the end; 0s by default.
+    /// Duration of each linear ramp, up at the start and down at the end; 0s by default.
     #[serde(default)]
     pub(crate) ramp: Duration,
     /// Traffic between the ramps, as a multiple of the usual traffic; 1 to 1,000,000.
@@ -214,14 +214,14 @@ pub(crate) struct PeakSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FlashSpec {
-    /// Number of the key that the crowd reads. Keys are numbered from 0, the most popular one.
+    /// Index of the key that the crowd reads. Keys are numbered from 0, the most popular one.
     pub(crate) key: u32,
-    /// Start, from the beginning of a trial. By default it lies in the middle of the measured time.
+    /// Start time within a trial. By default, it is centered in the measured time.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Duration,
-    /// Time in which the traffic rises linearly at the start, and falls at the end; 0s by default.
+    /// Duration of each linear ramp, up at the start and down at the end; 0s by default.
     #[serde(default)]
     pub(crate) ramp: Duration,
     /// Peak read rate as a multiple of the clients' mean read rate; 1 or more. Set either `factor`

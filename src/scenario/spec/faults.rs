@@ -21,7 +21,7 @@ pub(crate) struct FaultSpec {
     /// measured time.
     pub(crate) start: Option<Spanned<Duration>>,
     /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of
-    /// `start`. The times between them are exponential and drawn anew in each trial.
+    /// `start`. The times between them are exponential and resampled in each trial.
     pub(crate) rate: Option<Spanned<Rate>>,
     /// Duration of the fault; until the end of the trial by default. With `rate`, it is required
     /// and can be a distribution.
@@ -49,11 +49,11 @@ impl FaultSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum FaultKindSpec {
-    /// No messages pass between two ends.
+    /// No messages pass between two endpoints.
     LinkDown(EndsSpec),
-    /// Messages between two ends take longer.
+    /// Messages between two endpoints take longer.
     LinkSlow(SlowLinkSpec),
-    /// A share of the messages between two ends is lost.
+    /// A fraction of the messages between two endpoints is lost.
     LinkLossy(LossyLinkSpec),
     /// Network partition: no messages pass between these locations and all others. Messages among
     /// them still pass.
@@ -63,7 +63,7 @@ pub(crate) enum FaultKindSpec {
     SiteDown(SiteDownSpec),
     /// These locations are slow: their servers, the messages that they send, or both.
     SiteSlow(SlowSiteSpec),
-    /// The clocks of the locations are wrong while the fault lasts.
+    /// Clocks at these locations are skewed during the fault.
     Clock(ClockFaultSpec),
     /// Replicas are down. The caches and clients at their locations keep running.
     ReplicaDown(ReplicaDownSpec),
@@ -96,7 +96,7 @@ impl FaultKindSpec {
         }
     }
 
-    /// The locations of which each is tried in turn, if it has any.
+    /// The locations to try in turn, if any.
     pub(crate) fn any_of(&self) -> Option<&Spanned<LocationNames>> {
         match self {
             FaultKindSpec::SiteDown(SiteDownSpec { any_of, .. })
@@ -130,14 +130,14 @@ impl FaultKindSpec {
     }
 }
 
-/// Two ends, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as
+/// Two endpoints, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as
 /// `"europe"`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EndsSpec {
-    /// One end; any location by default.
+    /// One endpoint; any location by default.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Other end; any location by default.
+    /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
@@ -148,16 +148,16 @@ pub(crate) struct EndsSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowLinkSpec {
-    /// One end; any location by default.
+    /// One endpoint; any location by default.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Other end; any location by default.
+    /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
     pub(crate) one_way: bool,
     /// Delay added to each message.
     pub(crate) added: Option<Duration>,
-    /// Factor by which delays are multiplied, 1 to 1,000,000; `added` is added afterward.
+    /// Delay multiplier, 1 to 1,000,000; `added` is added afterward.
     pub(crate) factor: Option<f64>,
 }
 
@@ -165,9 +165,9 @@ pub(crate) struct SlowLinkSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LossyLinkSpec {
-    /// One end; any location by default.
+    /// One endpoint; any location by default.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Other end; any location by default.
+    /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
@@ -217,8 +217,7 @@ pub(crate) struct SlowSiteSpec {
     pub(crate) at: Spanned<LocationNames>,
     /// Delay added to all outgoing messages, including responses to clients.
     pub(crate) added: Option<Duration>,
-    /// Factor by which service times are multiplied, 1 to 1,000,000, for requests that servers
-    /// start during the fault.
+    /// Service time multiplier, 1 to 1,000,000, for requests that servers start during the fault.
     pub(crate) factor: Option<f64>,
 }
 
@@ -229,9 +228,9 @@ pub(crate) struct ClockFaultSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
     /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
-    /// Step forward: the clocks are immediately ahead by this time.
+    /// Step forward: the clocks jump ahead by this amount.
     pub(crate) ahead: Option<Duration>,
-    /// Step back: the clocks are immediately behind by this time.
+    /// Step back: the clocks jump back by this amount.
     pub(crate) behind: Option<Duration>,
     /// Drift in parts per million, −1,000,000 to 1,000,000. With a negative drift, the clocks run
     /// slow.
@@ -271,7 +270,7 @@ pub(crate) struct ReplicaDownSpec {
 pub(crate) struct StoreErrorsSpec {
     /// The namespaces whose replicas return errors.
     pub(crate) namespaces: Vec<Spanned<String>>,
-    /// Share of the requests that get an error, each independently; all by default.
+    /// Fraction of requests that fail, each independently; all by default.
     #[serde(default = "defaults::all")]
     pub(crate) share: Probability,
 }

@@ -27,7 +27,7 @@ pub(crate) struct ScenarioFile {
     /// Title, in one line.
     #[serde(default)]
     pub(crate) title: String,
-    /// Seed of all random draws; 1 by default. The same seed gives the same results.
+    /// Random seed; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
     /// Multiplies the work budget of each case; 1 by default, which is about 20 CPU seconds. A run
@@ -45,7 +45,7 @@ pub(crate) struct ScenarioFile {
     /// Time at the start of each trial that is not measured. Trials start in the steady state, so
     /// only traces need one. By default, it is as long as their caches take to fill.
     pub(crate) warmup: Option<Duration>,
-    /// Simulated time per trial, such as `"10min"`. By default, it follows from the scenario's
+    /// Simulated time per trial, such as `"10min"`. By default, it is derived from the scenario's
     /// TTLs, rates, faults and traces.
     pub(crate) duration: Option<Spanned<Duration>>,
     /// About how many operations each trial simulates, as a weighted sample of its traffic; at
@@ -176,14 +176,14 @@ pub(crate) enum StartSpec {
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct LimitsSpec {
-    /// Maximum number of simulated operations of a run; 20,000,000,000 by default.
+    /// Maximum number of simulated operations per run; 20,000,000,000 by default.
     pub(crate) operations: u64,
     /// Maximum number of cases: points of a sweep, or variants; 1,000 by default.
     pub(crate) cases: u64,
-    /// Maximum memory of a run; 16 GiB by default. A run that exceeds it is stopped.
+    /// Maximum memory per run; 16 GiB by default. A run that exceeds it is stopped.
     pub(crate) memory: Bytes,
-    /// Maximum number of requests that wait for servers at the same time; 2,000,000 by default. A
-    /// trial that exceeds it is stopped, unless it is sampled.
+    /// Maximum number of requests queued for servers at once; 2,000,000 by default. A trial that
+    /// exceeds it is stopped, unless it is sampled.
     pub(crate) waiting: u64,
     /// Maximum number of times that repeating timers fire in a trial: those of hints, gossip,
     /// anti-entropy and `refresh_every`. By default 10,000,000, plus 10,000 for each operation of
@@ -192,7 +192,7 @@ pub(crate) struct LimitsSpec {
 }
 
 impl LimitsSpec {
-    /// The limits of each of this many trials, if their case is the only one of its run.
+    /// The per-trial limits for a single-case run with this many trials.
     pub(crate) fn of_trial(self, trials: u32) -> TrialLimits {
         TrialLimits {
             waiting: self.waiting,

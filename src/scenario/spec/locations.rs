@@ -1,7 +1,7 @@
 //! Locations as written in a scenario: the table `[locations]`, and the values that name locations.
 //!
 //! Values that can have several types have their own visitors: with `#[serde(untagged)]`, the names
-//! would lose their places, and errors would not say what is expected.
+//! would lose their spans, and errors would not say what is expected.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -24,12 +24,12 @@ pub(crate) struct LocationsSpec {
     /// cities, and `{ top = 40 }` selects the 40 largest cities. By default the locations that
     /// clients name.
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
-    /// Your own locations, by name.
+    /// Custom locations, by name.
     #[serde(default)]
     pub(crate) own: IndexMap<Spanned<String>, OwnLocation>,
 }
 
-/// Your own location. A geographic network and daily rate patterns need its coordinates.
+/// A custom location. A geographic network and daily rate patterns need its coordinates.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OwnLocation {
@@ -121,8 +121,8 @@ pub(crate) enum LocationNames {
 }
 
 impl LocationNames {
-    /// The names as a list. `span` is the place of the whole value, and becomes the place of a
-    /// single name.
+    /// The names as a list. `span` is the span of the whole value, and becomes the span of a single
+    /// name.
     pub(crate) fn list(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
             LocationNames::One(name) => vec![Spanned::new(span, name.clone())],
@@ -181,7 +181,7 @@ pub(crate) enum ClientLocationsSpec {
 }
 
 impl ClientLocationsSpec {
-    /// The names of the locations and groups. `span` is the place of the whole value.
+    /// The names of the locations and groups. `span` is the span of the whole value.
     pub(crate) fn names(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
             ClientLocationsSpec::Names(names) => names.list(span),

@@ -17,13 +17,13 @@ use edgelag_base::Spanned;
 
 use crate::text::SourceRange;
 
-/// The place of something that the scenario does not contain, such as a default value or a missing
+/// The span of something that the scenario does not contain, such as a default value or a missing
 /// table.
 pub(crate) const NO_SPAN: SourceRange = 0..0;
 
 /// An optional key of a table.
 pub(crate) trait OptionalValue<T> {
-    /// The value without its place; `None` if the scenario omits the key.
+    /// The value without its span; `None` if the scenario omits the key.
     fn value(&self) -> Option<&T>;
 }
 

@@ -41,11 +41,11 @@ pub(crate) struct NamespaceSpec {
     /// Service time of reads and writes at a replica, such as `"4ms"`, or a table with a time for
     /// each. None by default.
     pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
-    /// Number of requests that each replica serves at the same time (threads or machines), 1 to
-    /// 1,000,000. Requires `service`. Unlimited by default, so that nothing queues.
+    /// Number of concurrent requests per replica (threads or machines), 1 to 1,000,000. Requires
+    /// `service`. Unlimited by default, so that nothing queues.
     pub(crate) servers: Option<Spanned<u32>>,
-    /// Maximum number of requests that wait for a server at each replica. Further requests are
-    /// rejected. Requires `servers`. Unlimited by default.
+    /// Maximum number of queued requests at each replica. Further requests are rejected. Requires
+    /// `servers`. Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Another namespace that feeds this one through a change stream. This namespace is then
     /// read-only for clients.
@@ -53,12 +53,12 @@ pub(crate) struct NamespaceSpec {
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
     pub(crate) cache: CacheSpec,
-    /// How the visibility of writes is measured.
+    /// How write visibility is measured.
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
     /// Timeout for requests to the replicas, the upper tier, or another location. The default is 5s
-    /// if a request can go unanswered (bounded queues, faults that drop messages or stop sites or
-    /// replicas, or tokens with `tombstones`), and none otherwise.
+    /// if a request can go unanswered (bounded queues, faults that drop messages or stop locations
+    /// or replicas, or tokens with `tombstones`), and none otherwise.
     pub(crate) timeout: Option<Spanned<Duration>>,
     /// A shorter timeout for writes to the replicas, as in Cassandra; default `timeout`. The
     /// shorter of the two applies.
@@ -105,8 +105,8 @@ pub(crate) struct ReplicaService {
     read: Option<Dist<Duration>>,
     /// Time to store a write; none by default.
     write: Option<Dist<Duration>>,
-    /// Different times at one replica: the initial primary or leader, or the first replica if the
-    /// policy has neither.
+    /// Service time overrides for one replica: the initial primary or leader, or the first replica
+    /// if the policy has neither.
     #[serde(default)]
     primary: PrimaryService,
 }
@@ -153,7 +153,7 @@ pub(crate) struct SourceSpec {
     /// The name of the source namespace. It must have as many keys as this namespace.
     pub(crate) namespace: Spanned<String>,
     /// Delay from a commit in the source until the change is sent to this namespace; 0s by default.
-    /// It has this distribution at any rate of writes.
+    /// The distribution is independent of the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
     /// Batching interval for changes. By default, each change is sent immediately.
     #[serde(default)]
@@ -179,9 +179,9 @@ pub(crate) struct CacheSpec {
     pub(crate) edge: Option<Spanned<TierSpec>>,
     /// Upper tier: caches at a few locations, behind the local or edge caches.
     pub(crate) upper: Option<Spanned<TierSpec>>,
-    /// How long a location caches the result of a list in `edgelag serve`; by default for the
-    /// `ttl` of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter.
-    /// With `0s`, each list asks the replicas; that is the default if there is neither.
+    /// How long a location caches the result of a list in `edgelag serve`; by default for the `ttl`
+    /// of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter. With
+    /// `0s`, each list queries the replicas; that is the default if there is neither.
     pub(crate) lists: Option<Duration>,
 }
 
@@ -195,17 +195,16 @@ impl CacheSpec {
     }
 }
 
-/// How the visibility of writes is measured.
+/// How write visibility is measured.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct VisibilitySpec {
     /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
-    /// Probes are sent if `delays`, `from` or `writes` is set, or if writes cannot be followed.
+    /// Probes are sent if `delays`, `from` or `writes` is set, or if writes cannot be tracked.
     pub(crate) delays: Option<Spanned<Vec<Duration>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Share of the writes that are probed and followed. By default chosen so that the cost stays
-    /// low.
+    /// Fraction of writes that are probed and tracked. The default keeps the overhead low.
     pub(crate) writes: Option<Probability>,
     /// Number of isolated writes per trial; 0 by default. An isolated write is simulated without
     /// other traffic, with one read from a probing location. If set, `t_visibility` is estimated

@@ -19,16 +19,16 @@ pub(crate) struct SiteSpec {
     /// The locations: one, a list, or a group: `"all"`, `"edges"`, `"replicas"` or a region such
     /// as `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
-    /// Number of requests served at the same time, 1 to 1,000,000. With `service`, these servers do
-    /// that work for all namespaces. Without it, this overrides `servers` of each replica here.
+    /// Number of concurrent requests, 1 to 1,000,000. With `service`, these servers do that work
+    /// for all namespaces. Without it, this overrides `servers` of each replica here.
     pub(crate) servers: Option<Spanned<u32>>,
     /// Service time of all kinds of work, or a table with times for some kinds. Other kinds keep
     /// the times and the servers of their namespace.
     pub(crate) service: Option<Spanned<ServiceSpec<SiteService>>>,
-    /// Maximum number of requests that wait for the shared servers, or else for each replica here.
+    /// Maximum number of requests queued for the shared servers, or else for each replica here.
     /// Further requests are rejected.
     pub(crate) queue: Option<Spanned<u32>>,
-    /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
+    /// Egress bandwidth for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
     /// Capacity of the edge cache and of the upper cache at each location, divided equally among
     /// sub-caches. All namespaces cached there share it.

@@ -1,7 +1,7 @@
-//! A serde deserializer for the tree, whose errors have places.
+//! A serde deserializer for the tree, whose errors have spans.
 //!
-//! serde creates an error without a place. While the error is returned up the tree, the innermost
-//! node sets its place, and each enclosing table or array adds a step to its path.
+//! serde creates an error without a span. While the error is returned up the tree, the innermost
+//! node sets its span, and each enclosing table or array adds a step to its path.
 
 use serde::de::value::StrDeserializer;
 use serde::de::{
@@ -143,7 +143,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ReadError> {
-        // `Spanned<T>` asks for its place by pretending to be a struct with a special name.
+        // `Spanned<T>` asks for its span by pretending to be a struct with a special name.
         if is_spanned(name) {
             return visitor.visit_map(SpannedDeserializer::new(self, self.node.span.clone()));
         }
@@ -338,7 +338,7 @@ impl BareChoice<'_> {
     fn missing_value(&self) -> ReadError {
         let name = self.name;
         Problem::new(format!("the choice `{name}` needs a value"))
-            .help(format!("write {{ {name} = … }}"))
+            .help(format!("use {{ {name} = … }}"))
             .into()
     }
 }
@@ -414,7 +414,7 @@ impl<'a> ChoiceWithValue<'a> {
         NodeDeserializer::new(&self.entry.node, self.skipped)
     }
 
-    /// Adds the place and the path of this alternative to an error in its value.
+    /// Adds the span and the path of this alternative to an error in its value.
     fn add_context(&self, error: ReadError) -> ReadError {
         error
             .with_default_span(&self.entry.node.span)
@@ -445,7 +445,7 @@ impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
 
         let name = &self.entry.key;
         let problem = Problem::new(format!("the choice `{name}` takes no value"))
-            .help(format!("write \"{name}\""));
+            .help(format!("use \"{name}\""));
         Err(self.add_context(problem.into()))
     }
 

@@ -1,4 +1,4 @@
-//! Errors in a scenario, with their places and help.
+//! Errors in a scenario, with their spans and help.
 
 use std::ops::Range;
 
@@ -7,11 +7,11 @@ use edgelag_base::Problem;
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;
 
-/// The empty place at the start of the first text. Errors about a text as a whole point here, and
+/// The empty span at the start of the first text. Errors about a text as a whole point here, and
 /// so do values that are not written anywhere.
 pub(crate) const TEXT_START: SourceRange = 0..0;
 
-/// Moves a place by `offset`, after its text has moved in the source map.
+/// Moves a span by `offset`, after its text has moved in the source map.
 pub(super) fn shift(span: &mut SourceRange, offset: usize) {
     span.start += offset;
     span.end += offset;
@@ -24,13 +24,13 @@ pub struct Diagnostic {
     pub message: String,
     /// Where the error is.
     pub primary: Label,
-    /// Other places that explain the error.
+    /// Other spans that explain the error.
     pub(crate) secondary: Vec<Label>,
     /// How to fix the error. Each item is shown as a line of its own.
     pub help: Vec<String>,
 }
 
-/// A place that a diagnostic underlines.
+/// A span that a diagnostic underlines.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Label {
     /// The underlined part of the source.
@@ -53,7 +53,7 @@ fn non_empty(text: String) -> Option<String> {
 }
 
 impl Diagnostic {
-    /// An error with `label` beside its place. An empty label is omitted.
+    /// An error with `label` beside its span. An empty label is omitted.
     pub(crate) fn new(
         message: impl Into<String>,
         span: SourceRange,
@@ -62,7 +62,7 @@ impl Diagnostic {
         Self::unlabeled(message, span).with_label(label)
     }
 
-    /// An error that only underlines its place.
+    /// An error that only underlines its span.
     pub(crate) fn unlabeled(message: impl Into<String>, span: SourceRange) -> Self {
         Self {
             message: message.into(),
@@ -72,7 +72,7 @@ impl Diagnostic {
         }
     }
 
-    /// An error that underlines its place and has a line of help.
+    /// An error that underlines its span and has a line of help.
     pub(crate) fn new_with_help(
         message: impl Into<String>,
         span: SourceRange,
@@ -88,14 +88,14 @@ impl Diagnostic {
         diagnostic
     }
 
-    /// Sets the words beside the primary place.
+    /// Sets the words beside the primary span.
     #[must_use]
     pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {
         self.primary = Label::new(self.primary.span, label);
         self
     }
 
-    /// Adds another place that explains the error.
+    /// Adds another span that explains the error.
     #[must_use]
     pub(crate) fn with_secondary(mut self, span: SourceRange, label: impl Into<String>) -> Self {
         self.secondary.push(Label::new(span, label));
@@ -111,7 +111,7 @@ impl Diagnostic {
         self
     }
 
-    /// Moves all places by `offset`.
+    /// Moves all spans by `offset`.
     pub(super) fn shifted(mut self, offset: usize) -> Self {
         shift(&mut self.primary.span, offset);
         for label in &mut self.secondary {
@@ -121,7 +121,7 @@ impl Diagnostic {
     }
 }
 
-/// One or more errors, sorted by place.
+/// One or more errors, sorted by span.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostics {
     list: Vec<Diagnostic>,
@@ -131,7 +131,7 @@ impl Diagnostics {
     /// Turns a list of errors, which may be empty, into a result.
     ///
     /// # Errors
-    /// The list is not empty. The result has its errors sorted by place, without adjacent
+    /// The list is not empty. The result has its errors sorted by span, without adjacent
     /// duplicates.
     pub(crate) fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
         let list: Vec<Diagnostic> = list.into_iter().collect();
@@ -144,14 +144,14 @@ impl Diagnostics {
         Err(errors)
     }
 
-    /// Sorts a list of errors, which must not be empty, by place. Errors at the same place stay in
+    /// Sorts a list of errors, which must not be empty, by span. Errors at the same span stay in
     /// the order in which they were found.
     pub(super) fn from_unsorted(mut list: Vec<Diagnostic>) -> Self {
         list.sort_by_key(|diagnostic| diagnostic.primary.span.start);
         Self { list }
     }
 
-    /// The errors, sorted by place; at least one.
+    /// The errors, sorted by span; at least one.
     pub fn iter(&self) -> std::slice::Iter<'_, Diagnostic> {
         self.list.iter()
     }
@@ -165,7 +165,7 @@ impl Diagnostics {
         self
     }
 
-    /// Moves all places by `offset`.
+    /// Moves all spans by `offset`.
     pub(super) fn shifted(self, offset: usize) -> Self {
         let shifted = self.into_iter().map(|error| error.shifted(offset));
         Self {

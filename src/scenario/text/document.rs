@@ -52,7 +52,8 @@ impl Document {
     ///
     /// That scenario may come from a stranger and name any file of the user, so error messages must
     /// not reveal what the file contains. A file with `namespace` or `replicas` is evidently a
-    /// scenario or a system, and is shown as usual. The lines of any other file are shown as spaces.
+    /// scenario or a system, and is shown as usual. The lines of any other file are shown as
+    /// spaces.
     ///
     /// # Errors
     /// As for [`Document::from_bytes`].
@@ -77,7 +78,7 @@ impl Document {
         }
     }
 
-    /// The texts that all places of this document refer to.
+    /// The texts that all spans of this document refer to.
     pub(crate) fn sources(&self) -> &SourceMap {
         &self.sources
     }
@@ -90,7 +91,7 @@ impl Document {
         }
     }
 
-    /// Whether a place is in the text of a preset.
+    /// Whether a span is in the text of a preset.
     pub(crate) fn is_in_preset(&self, span: &SourceRange) -> bool {
         let source = self.sources.locate(span);
         source.is_some_and(|source| source.name.starts_with("preset:"))
@@ -108,7 +109,7 @@ impl Document {
         self.sources.texts().find_map(question)
     }
 
-    /// Adds the texts of another document, and returns its tree with places in this one.
+    /// Adds the texts of another document, and returns its tree with spans in this one.
     pub(crate) fn include(&mut self, other: Document) -> Node {
         let mut root = other.root;
         root.shift(self.sources.append(other.sources));
@@ -159,7 +160,7 @@ impl Document {
     }
 
     /// Replaces the value at a path, whatever it is. Errors in the path, and the keys that it
-    /// creates, get the place `path_span`.
+    /// creates, get the span `path_span`.
     ///
     /// # Errors
     /// The path is invalid, or leads through something other than a table or an existing element.
@@ -173,7 +174,7 @@ impl Document {
         Ok(path::put(&mut self.root, &segments, value)?)
     }
 
-    /// Narrows the place of a string to a part of that string.
+    /// Narrows the span of a string to a part of that string.
     ///
     /// `span` is where the string is written, with its quotes. `text` is its value, and `part` is
     /// a range in `text`. If the string contains escapes, offsets in `text` do not match the
@@ -228,7 +229,7 @@ impl Document {
         self.table(path).into_iter().flatten()
     }
 
-    /// The place of the value at a dotted path, or the start of the text if there is no value.
+    /// The span of the value at a dotted path, or the start of the text if there is no value.
     pub(crate) fn span_of(&self, path: &str) -> SourceRange {
         self.get(path).map_or(TEXT_START, |node| node.span.clone())
     }
@@ -284,7 +285,7 @@ impl Document {
     }
 }
 
-/// Replaces each line of the texts by as many spaces, so that places stay valid. Comment lines are
+/// Replaces each line of the texts by as many spaces, so that spans stay valid. Comment lines are
 /// kept, because they may hold the question of the scenario.
 fn redact(name: &str, sources: &SourceMap) -> SourceMap {
     let mut lines = Vec::new();
@@ -379,7 +380,7 @@ fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> 
     let value = text.trim();
     let span = path::trimmed_span(text, offset);
     if value.is_empty() {
-        let help = "for an empty string, write \"\"";
+        let help = "for an empty string, use \"\"";
         return Err(Diagnostic::new_with_help("the value is missing", span, help).into());
     }
 

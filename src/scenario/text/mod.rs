@@ -9,7 +9,7 @@
 //!                  SourceMap ◄────────────────── Diagnostics
 //! ```
 //!
-//! A *place* is a range of offsets in the [`SourceMap`] of a [`Document`]. Places stay valid when
+//! A *span* is a range of offsets in the [`SourceMap`] of a [`Document`]. Spans stay valid when
 //! documents are layered, so every error can show the line that caused it.
 
 mod deserializer;

@@ -22,7 +22,7 @@ pub fn check_name(name: &str) -> Result<(), Problem> {
     let length = name.chars().count();
     if length > LENGTH_LIMIT {
         return Err(Problem::new(format!(
-            "a name has at most {LENGTH_LIMIT} characters, but this one has {length}"
+            "a name can have at most {LENGTH_LIMIT} characters, but this one has {length}"
         )));
     }
 
@@ -65,7 +65,7 @@ fn is_path(name: &str) -> bool {
             .any(|part| matches!(part, "." | ".."))
 }
 
-/// Finds names that differ only in upper and lower case.
+/// Finds names that differ only in capitalization.
 #[derive(Default)]
 pub(crate) struct SimilarNames<'a> {
     by_lower_case: BTreeMap<String, &'a str>,
@@ -153,7 +153,7 @@ mod tests {
         assert_eq!(message(""), "a name cannot be empty");
         assert_eq!(
             message(&"é".repeat(65)),
-            "a name has at most 64 characters, but this one has 65"
+            "a name can have at most 64 characters, but this one has 65"
         );
         for path in ["..", ".", "/etc", "\\\\host", "a/../b", "..\\a"] {
             assert_eq!(

@@ -55,7 +55,7 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
         segments.push(parse_segment(&text[start..end], offset + start)?);
 
         if segments.len() > DEPTH_LIMIT {
-            let message = format!("a path has at most {DEPTH_LIMIT} keys");
+            let message = format!("a path can have at most {DEPTH_LIMIT} keys");
             return Err(Diagnostic::unlabeled(message, offset..offset + text.len()));
         }
         if end == text.len() {
@@ -82,9 +82,9 @@ pub(crate) fn parse_quoted_path(
 }
 
 fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
-    const SYNTAX_HELP: &str = "separate keys by dots, and quote keys with other characters than \
+    const SYNTAX_HELP: &str = "separate keys with dots, and quote keys with characters other than \
                                letters, digits, `-` and `_`";
-    const WILDCARD_HELP: &str = "write each key; to change several keys together, set them in a \
+    const WILDCARD_HELP: &str = "list each key; to change several keys together, set them in a \
                                  variant: [variant.NAME]";
 
     let written = text.trim();
@@ -121,7 +121,7 @@ fn is_allowed_without_quotes(character: char) -> bool {
     character.is_alphanumeric() || matches!(character, '-' | '_')
 }
 
-/// The place of `text.trim()`, if `text` begins at `offset`.
+/// The span of `text.trim()`, if `text` begins at `offset`.
 pub(super) fn trimmed_span(text: &str, offset: usize) -> SourceRange {
     let leading_space = text.len() - text.trim_start().len();
     let start = offset + leading_space;

@@ -1,4 +1,4 @@
-//! The error type of the deserializer: it stores an error as data until its place is known.
+//! The error type of the deserializer: it stores an error as data until its span is known.
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ pub(super) struct ReadError(Box<ReadErrorDetails>);
 #[derive(Debug)]
 struct ReadErrorDetails {
     kind: ReadErrorKind,
-    /// `None` until the error has passed a deserializer that knows its place.
+    /// `None` until the error has passed a deserializer that knows its span.
     span: Option<SourceRange>,
     /// Whether the error is in the key, not in its value.
     is_in_key: bool,
@@ -87,7 +87,7 @@ impl ReadError {
         &self.0.kind
     }
 
-    /// Sets the place, unless a more precise one is already set.
+    /// Sets the span, unless a more precise one is already set.
     #[cold]
     pub(super) fn with_default_span(mut self, span: &SourceRange) -> Self {
         self.0.span.get_or_insert_with(|| span.clone());
@@ -135,7 +135,7 @@ impl ReadError {
         }
     }
 
-    /// Converts the error for use without a document, where places and paths have no meaning.
+    /// Converts the error for use without a document, where spans and paths have no meaning.
     pub(super) fn into_problem(self) -> Problem {
         match self.0.kind {
             ReadErrorKind::Other(problem) => problem,
@@ -173,7 +173,7 @@ impl ReadError {
                 let message = format!("expected {expected}, found {found}");
                 let mut diagnostic = Diagnostic::new(message, span, subject);
                 if expected == "an array" {
-                    let help = "write lists in brackets, even with a single value: [ … ]";
+                    let help = "put lists in brackets, even with a single value: [ … ]";
                     diagnostic = diagnostic.with_help(help);
                 }
                 diagnostic
@@ -198,9 +198,9 @@ fn missing_key_error(key: &str, node: &str, span: SourceRange) -> Diagnostic {
     let diagnostic = Diagnostic::new(format!("missing key `{key}`"), span, label);
 
     let help = match key {
-        "replication" => "for one replica, write replication.single = {}",
+        "replication" => "for one replica, set replication.single = {}",
         "replicas" if is_namespace(node) => {
-            "write replicas = [\"Frankfurt\"], or use a preset: system = \"workers-kv\""
+            "set replicas = [\"Frankfurt\"], or use a preset: system = \"workers-kv\""
         }
         _ => return diagnostic,
     };
@@ -215,11 +215,8 @@ fn is_namespace(node: &str) -> bool {
 
 fn how_to_write_table(keys: &[&str]) -> String {
     match keys.first() {
-        Some(first) => format!(
-            "write {{ {first} = … }}; available keys: {}",
-            keys.join(", ")
-        ),
-        None => "write {}".to_owned(),
+        Some(first) => format!("use {{ {first} = … }}; available keys: {}", keys.join(", ")),
+        None => "use {}".to_owned(),
     }
 }
 
@@ -324,7 +321,7 @@ fn integer_range(rust_type: &str) -> Option<String> {
         "u8" => (0, u8::MAX.into()),
         "u16" => (0, u16::MAX.into()),
         "u32" => (0, u32::MAX.into()),
-        "u64" | "usize" => return Some("an integer that is not negative".to_owned()),
+        "u64" | "usize" => return Some("a non-negative integer".to_owned()),
         "i8" => (i8::MIN.into(), i8::MAX.into()),
         "i16" => (i16::MIN.into(), i16::MAX.into()),
         "i32" => (i32::MIN.into(), i32::MAX.into()),

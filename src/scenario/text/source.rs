@@ -1,4 +1,4 @@
-//! The texts of a scenario in one offset space, so that a range identifies a place in any of them.
+//! The texts of a scenario in one offset space, so that a range identifies a span in any of them.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -27,14 +27,14 @@ struct MappedText {
     start: usize,
 }
 
-/// A place, with the text that it belongs to.
+/// A span, with the text that it belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Located<'a> {
     /// The name of the text: a path, `preset:…` or `--set`.
     pub name: &'a str,
     /// The whole text.
     pub text: &'a str,
-    /// The place in `text`, at character boundaries.
+    /// The span in `text`, at character boundaries.
     pub range: Range<usize>,
 }
 
@@ -57,7 +57,7 @@ impl SourceMap {
         sources
     }
 
-    /// Appends all texts of `other`. Returns the offset by which its places have to be shifted.
+    /// Appends all texts of `other`. Returns the offset by which its spans have to be shifted.
     pub(crate) fn append(&mut self, other: SourceMap) -> usize {
         let offset = self.next_start();
         for mut source in other.sources {
@@ -67,7 +67,7 @@ impl SourceMap {
         offset
     }
 
-    /// Finds the text of a place. Places after the end of a text belong to its end.
+    /// Finds the text of a span. Spans after the end of a text belong to its end.
     pub fn locate(&self, span: &SourceRange) -> Option<Located<'_>> {
         let started_count = self
             .sources
@@ -98,7 +98,7 @@ impl SourceMap {
     }
 
     /// The offset at which the next text starts. One offset stays unused after each text, so that a
-    /// place at the end of a text cannot be mistaken for the start of the next text.
+    /// span at the end of a text cannot be mistaken for the start of the next text.
     fn next_start(&self) -> usize {
         match self.sources.last() {
             Some(last) => last.start + last.text.len() + 1,
@@ -115,14 +115,14 @@ pub(crate) fn line_number(text: &str, offset: usize) -> usize {
 /// Errors together with the texts that they refer to, for use without a document.
 #[derive(Clone, Debug)]
 pub struct LoadError {
-    /// The texts in which the places of the errors lie.
+    /// The texts in which the spans of the errors lie.
     pub sources: SourceMap,
     /// What is wrong; at least one error.
     pub diagnostics: Diagnostics,
 }
 
 impl LoadError {
-    /// Errors whose places are relative to the start of a single text.
+    /// Errors whose spans are relative to the start of a single text.
     pub(crate) fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
         Self {
             sources: SourceMap::single(name, text),
@@ -179,7 +179,7 @@ pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
             return Err(Diagnostic::new_with_help(
                 "carriage return without line feed",
                 span,
-                "save the file with LF or CR LF line ends",
+                "save the file with LF or CRLF line endings",
             ));
         }
         if is_forbidden(character) {

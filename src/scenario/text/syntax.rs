@@ -8,7 +8,7 @@ use super::source::{check_text, forbidden_character_error, is_forbidden};
 use super::syntax_error::{explain_document, explain_value};
 use super::tree::{Entry, Node, Table, Value};
 
-/// Parses a whole text; places are relative to its start.
+/// Parses a whole text; spans are relative to its start.
 pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     check_text(text)?;
     let (parsed, syntax_errors) = DeTable::parse_recoverable(text);
@@ -20,7 +20,7 @@ pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     Ok(Node::table(table, TEXT_START))
 }
 
-/// Parses a single value; places are relative to the start of `text`.
+/// Parses a single value; spans are relative to the start of `text`.
 pub(super) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
     let (parsed, syntax_errors) = DeValue::parse_recoverable(text);
     Diagnostics::check(explain_value(text, &syntax_errors))?;

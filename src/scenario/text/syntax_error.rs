@@ -29,7 +29,7 @@ pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> 
 
         let mut diagnostic = error.explain(text);
         diagnostic.message = format!(
-            "syntax error in line {}: {}",
+            "syntax error on line {}: {}",
             error.line, diagnostic.message
         );
         diagnostics.push(diagnostic);
@@ -76,7 +76,7 @@ struct SyntaxError<'a> {
     expected: Option<&'a str>,
     is_too_deep: bool,
     span: SourceRange,
-    /// The number of the line in which the place starts.
+    /// The number of the line in which the span starts.
     line: usize,
 }
 
@@ -88,7 +88,7 @@ impl<'a> SyntaxError<'a> {
             None => (error.message(), None),
         };
 
-        // The place is used to slice the text, which must not panic.
+        // The span is used to slice the text, which must not panic.
         let span = match error.span() {
             Some(span) if text.is_char_boundary(span.start) && text.is_char_boundary(span.end) => {
                 span
@@ -181,11 +181,11 @@ fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
     }
 
     let message = format!("the value `{value}` needs quotes");
-    let help = format!("write \"{}\"", value.trim_matches(TYPOGRAPHIC_QUOTES));
+    let help = format!("use \"{}\"", value.trim_matches(TYPOGRAPHIC_QUOTES));
     Diagnostic::new(message, word, LABEL).with_help(help)
 }
 
-/// Extends a place in both directions to the next delimiter: the parser may mark only a part of a
+/// Extends a span in both directions to the next delimiter: the parser may mark only a part of a
 /// value.
 fn whole_word(text: &str, span: &SourceRange) -> SourceRange {
     let before = text[..span.start].trim_end_matches(is_in_word);

@@ -1,4 +1,4 @@
-//! The document as a tree. Every key and value has its place in the text.
+//! The document as a tree. Every key and value has its span in the text.
 
 use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
@@ -9,10 +9,10 @@ use super::diagnostic::{SourceRange, shift};
 /// of the scenario.
 const OFF: &str = "off";
 
-/// A value and its place.
+/// A value and its span.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
-    /// Where the value is written. The place of a table is its header, or the whole inline table.
+    /// Where the value is written. The span of a table is its header, or the whole inline table.
     pub span: SourceRange,
     /// What is written there.
     pub value: Value,
@@ -97,7 +97,7 @@ impl Node {
         1 + descendants
     }
 
-    /// The places of this value, and of all keys and values in it.
+    /// The spans of this value, and of all keys and values in it.
     pub(crate) fn spans(&self) -> Vec<&SourceRange> {
         let mut spans = vec![&self.span];
         for item in self.as_array().into_iter().flatten() {
@@ -110,7 +110,7 @@ impl Node {
         spans
     }
 
-    /// Moves all places in this subtree by `offset`.
+    /// Moves all spans in this subtree by `offset`.
     pub(super) fn shift(&mut self, offset: usize) {
         shift(&mut self.span, offset);
         match &mut self.value {
@@ -271,12 +271,12 @@ pub struct Entry {
     pub key: String,
     /// Where the key is written.
     pub(crate) key_span: SourceRange,
-    /// The value, with its own place.
+    /// The value, with its own span.
     pub node: Node,
 }
 
 impl Entry {
-    /// An entry whose key is not written anywhere, and so has the place of its value.
+    /// An entry whose key is not written anywhere, and so has the span of its value.
     pub(crate) fn new(key: impl Into<String>, node: Node) -> Entry {
         Entry {
             key: key.into(),

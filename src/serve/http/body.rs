@@ -82,7 +82,7 @@ async fn collect(
     Ok(bytes.into_boxed_slice().into())
 }
 
-/// The parts of a `multipart/form-data` body with these names; `None` if the form is broken.
+/// The parts of a `multipart/form-data` body with these names; `None` if the form is malformed.
 pub(crate) fn form_parts<'b, const N: usize>(
     content_type: &str,
     body: &'b [u8],

@@ -28,7 +28,7 @@ pub(crate) struct Query(Vec<(String, String)>);
 impl Query {
     pub(crate) fn new(uri: &Uri) -> Result<Query, Rejection> {
         let query = uri.query().unwrap_or_default();
-        // The parser of forms never fails: it keeps broken escapes and replaces invalid UTF-8.
+        // The parser of forms never fails: it keeps malformed escapes and replaces invalid UTF-8.
         decode(query)?;
 
         let pairs = form_urlencoded::parse(query.as_bytes());

@@ -1,4 +1,4 @@
-//! What all connections share, and how a request names its session and its place.
+//! What all connections share, and how a request names its session and its entry point.
 
 use std::sync::Arc;
 
@@ -58,7 +58,7 @@ impl Server {
             location
         } else {
             return Err(Rejection::bad_request(
-                "No location: send the header EL-Location, or use the ports of --port-per-location",
+                "No location: set the EL-Location header, or use --port-per-location",
             ));
         };
 
@@ -92,7 +92,7 @@ pub(crate) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection>
 fn check_name(name: &str) -> Result<(), Rejection> {
     if name.len() > NAME_BYTES {
         return Err(Rejection::bad_request(format!(
-            "The name of a namespace or a session can have {NAME_BYTES} bytes"
+            "Namespace and session names are limited to {NAME_BYTES} bytes"
         )));
     }
     Ok(())

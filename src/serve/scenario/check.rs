@@ -84,7 +84,7 @@ fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
     }
 
     Err(CliError::user(format!(
-        "the clients of the scenario would read {reads:.1e} times in this session, and `serve` \
+        "the scenario's clients would read {reads:.1e} times in this session, and `serve` \
          simulates every read; the limit is {limit:.1e}"
     ))
     .with_help(

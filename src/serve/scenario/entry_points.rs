@@ -21,7 +21,7 @@ pub(crate) struct EntryPoint {
 pub(crate) enum UnknownName {
     #[error("unknown location {name}; the scenario has {}", known.join(", "))]
     Location { name: String, known: Vec<String> },
-    #[error("name a namespace of the scenario: {}", known.join(", "))]
+    #[error("specify one of the scenario's namespaces: {}", known.join(", "))]
     Namespace { known: Vec<String> },
 }
 

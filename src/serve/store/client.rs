@@ -1,4 +1,4 @@
-//! Requests to the thread of a session, and their answers.
+//! Requests to the thread of a session, and their responses.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -93,7 +93,7 @@ pub(crate) struct StaleRead {
     pub(crate) recording: Recording,
 }
 
-/// The channel for an answer.
+/// The channel for a response.
 #[derive(Debug)]
 pub(super) struct Reply<T>(oneshot::Sender<Result<T, StoreError>>);
 
@@ -104,7 +104,7 @@ impl<T> Reply<T> {
     }
 
     pub(super) fn send(self, response: Result<T, StoreError>) {
-        // A client that has left needs no answer.
+        // A disconnected client needs no response.
         let _ = self.0.send(response);
     }
 

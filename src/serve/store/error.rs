@@ -1,13 +1,14 @@
-//! Requests that the store refuses. A simulated failure is no error, but the result of an operation.
+//! Requests that the store rejects. A simulated failure is not an error, but the result of an
+//! operation.
 
-/// Why the store refuses a request. A refused request has no effect.
+/// Why the store rejects a request. A rejected request has no effect.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum StoreError {
     #[error("The session has reached its duration; restart it with a longer --duration")]
     BeyondEnd,
     #[error("The simulation has ended")]
     Ended,
-    #[error("No new session: {reason}")]
+    #[error("Cannot create a session: {reason}")]
     NoNewSession { reason: String },
     #[error(
         "The server uses more than its {} MiB of memory; reset sessions, or raise limits.memory",
@@ -15,13 +16,13 @@ pub(crate) enum StoreError {
     )]
     OutOfMemory { limit: usize },
     #[error(
-        "the values that replicas and caches of all sessions may have exceed {} MiB",
+        "replicated and cached values across all sessions exceed {} MiB",
         limit >> 20
     )]
     NoRoomForValues { limit: usize },
     #[error(
-        "the scenario has only {limit} keys, and deleted or missing keys count until no cache \
-         knows them; increase keys.count, or start without simulated clients: --no-traffic"
+        "the scenario has only {limit} keys, and deleted or missing keys count until they leave \
+         all caches; increase keys.count, or start without simulated clients: --no-traffic"
     )]
     NoRoomForKeys { limit: usize },
     #[error("The namespace would have {keys} keys; the limit is {limit}.")]

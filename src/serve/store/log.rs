@@ -36,7 +36,7 @@ pub(crate) struct LogEntry {
     /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key
     /// that takes over the number of a former one continues its versions.
     pub(crate) version: u32,
-    /// The judgment of a successful get.
+    /// The staleness check of a successful get.
     #[serde(flatten)]
     pub(crate) freshness: Option<Freshness>,
 }

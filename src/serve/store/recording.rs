@@ -1,5 +1,5 @@
 //! Everything that happened in a session, and the scenario that repeats it: each client replays a
-//! trace of its operations. The replay gives the same answers, so it can explain them.
+//! trace of its operations. The replay gives the same responses, so it can explain them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -150,7 +150,7 @@ pub(super) struct Recorder<'s> {
     recording: Recording,
     /// The size of all traces.
     bytes: usize,
-    /// A recording with a gap would give other answers, so it never resumes.
+    /// A recording with a gap would give different responses, so it never resumes.
     has_stopped: bool,
     /// The name of each key in traces.
     key_names: BTreeMap<(NamespaceIx, KeyId), String>,

@@ -77,7 +77,7 @@ impl Sessions {
         {
             running.shift_remove(&oldest);
             print_message(&format!(
-                "note: session {oldest:?} ends, because there are too many"
+                "note: too many sessions; closing session {oldest:?}"
             ));
         }
         Ok(client)

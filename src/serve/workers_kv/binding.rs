@@ -21,7 +21,7 @@ const METADATA: &str = "cf-kv-metadata";
 /// Maximum size of the body of a bulk get, in bytes; far more than its keys need.
 const BULK_GET_BYTES: usize = 1 << 20;
 
-/// Answers a request of a Worker.
+/// Handles a request from a Worker.
 pub(crate) async fn respond(
     server: &Server,
     request: Request<Incoming>,

@@ -28,7 +28,7 @@ const KEY_NOT_FOUND: u16 = 10_009;
 /// Maximum size of a form in bytes. It has a few lines around value and metadata.
 const FORM_BYTES: usize = VALUE_BYTES + METADATA_BYTES + 4_096;
 
-/// Answers a request of the REST API.
+/// Handles a REST API request.
 pub(crate) async fn respond(server: &Server, request: Request<Incoming>) -> Response {
     match route(server, request).await {
         Ok(response) => response,
@@ -51,7 +51,7 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
     ] = &path[..]
     else {
         return Err(Rejection::not_found(
-            "Only the paths of KV namespaces are available",
+            "Only KV namespace endpoints are available",
         ));
     };
 
@@ -90,9 +90,7 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
         (Method::DELETE, []) => Err(Rejection::bad_request(
             "The scenario defines the namespaces",
         )),
-        _ => Err(Rejection::not_found(
-            "This path of the API is not available",
-        )),
+        _ => Err(Rejection::not_found("This API endpoint is not available")),
     }
 }
 

@@ -51,7 +51,7 @@ pub(crate) fn text(ports: &[(&str, SocketAddr)]) -> String {
     format!(
         "# A configuration for workerd. Save it as config.capnp beside worker.js, then run: \
          workerd serve config.capnp
-# Replace MY_KV_NAMESPACE by the name of the binding in your Worker.
+# Replace MY_KV_NAMESPACE with your Worker's binding name.
 using Workerd = import \"/workerd/workerd.capnp\";
 const config :Workerd.Config = (
   services = [

@@ -1,9 +1,9 @@
-//! Finds the place that is to blame when a cache answers with an overwritten value.
+//! Finds the component that is to blame when a cache answers with an overwritten value.
 //!
 //! A cache is to blame for a value that was overwritten while it held it. If it has received a
 //! value that was old already, the blame stays with the cache or the replicas behind it, but only
-//! as long as they hold that value, too. So the cause of a stale read is always a place that holds
-//! the old value when it is read.
+//! as long as they hold that value, too. So the cause of a stale read is always a component that
+//! holds the old value when it is read.
 
 use edgelag_base::{Duration, KeyId, LocationIx, Time};
 use edgelag_model::cache::{Demand, KeptBy, Snapshot, Tier};

@@ -1,5 +1,5 @@
-//! Clients in a closed loop: each receives the answer to its operation, thinks, and then begins the
-//! next operation.
+//! Clients in a closed loop: each receives the response to its operation, thinks, and then begins
+//! the next operation.
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::{Duration, LocationIx, PopulationIx, Rng, RngStream, Time};

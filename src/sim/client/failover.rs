@@ -83,7 +83,7 @@ impl Clients {
         }
     }
 
-    /// Returns the delay that faults add to an answer: the slowness of the location, and the way
+    /// Returns the delay that faults add to a response: the slowness of the location, and the way
     /// back to the client's own location if the operation was redirected. Sets the operation's
     /// location to the client's own.
     #[cold]

@@ -1,7 +1,7 @@
 //! Users who take the steps of a flow, one after the other.
 //!
 //! A step is one request for one key or several. Each key is an operation like any other, with its
-//! own timers and retries, but the client has no answer before the last one has ended. If one
+//! own timers and retries, but the client has no response before the last one has ended. If one
 //! fails, all of them do.
 
 use rand::RngExt;
@@ -206,7 +206,7 @@ impl<'a> ClientHandler<'_, 'a> {
 /// The end of steps and their flows.
 impl ClientHandler<'_, '_> {
     /// The operation on one key was answered or has failed for good. After the last one, the client
-    /// has all answers, or none.
+    /// has all responses, or none.
     pub(super) fn end_part_of_step(&mut self, part: PartOfStep, response: &Response) {
         let id = part.flow;
         let (_, step) = self.spec_of(id);
@@ -245,7 +245,7 @@ impl ClientHandler<'_, '_> {
         self.check_step(id, &parts);
     }
 
-    /// Continues a flow whose step was answered, repeats the step, or lets the flow break.
+    /// Continues a flow whose step was answered, repeats the step, or lets the flow fail.
     fn check_step(&mut self, id: FlowId, parts: &[EndedPart]) {
         let (flow, step) = self.spec_of(id);
         let findings = self.compare_responses(id, parts);
@@ -279,7 +279,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Compares each answer with what the flow requires.
+    /// Compares each response with what the flow requires.
     fn compare_responses(&self, id: FlowId, parts: &[EndedPart]) -> Findings {
         let (_, step) = self.spec_of(id);
         let mut findings = Findings::default();
@@ -385,7 +385,7 @@ impl ClientHandler<'_, '_> {
         newest
     }
 
-    /// Counts a flow that is intact or has broken, and lets a client in a closed loop continue.
+    /// Counts a flow that has succeeded or failed, and lets a client in a closed loop continue.
     fn end_flow(&mut self, id: FlowId, failed: Option<FlowFailure>) {
         let ended = self.clients.flows.running.remove(id);
 

@@ -167,7 +167,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Sends an RPC. Exactly one answer to it will reach [`ClientHandler::receive`].
+    /// Sends an RPC. Exactly one response to it will reach [`ClientHandler::receive`].
     pub(super) fn send_to_location(&mut self, operation: Operation) {
         if let Some(id) = self
             .clients

@@ -67,8 +67,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// The time until the answer of a location reaches the client; `None` if it does so at once. A
-    /// redirected operation returns to its own location, and a full link can replace the answer
+    /// The time until the response of a location reaches the client; `None` if it does so at once.
+    /// A redirected operation returns to its own location, and a full link can replace the response
     /// with a failure.
     #[inline]
     fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Duration>, Dropped> {
@@ -123,7 +123,7 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// What a client does with an answer.
+/// What a client does with a response.
 impl ClientHandler<'_, '_> {
     /// A client acts on the result of its current attempt.
     pub(super) fn act_on(&mut self, response: &Response) {
@@ -166,7 +166,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Begins the put of an update after the answer to its get, or schedules it after the think
+    /// Begins the put of an update after the response to its get, or schedules it after the think
     /// time of the client.
     fn begin_put(&mut self, response: &Response) {
         let get = response.operation;

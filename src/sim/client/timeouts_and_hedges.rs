@@ -136,8 +136,8 @@ impl Clients {
         }
     }
 
-    /// Ends the current attempt of a request, so that later answers to it are ignored. Returns its
-    /// original operation; `None` if it has no timers.
+    /// Ends the current attempt of a request, so that later responses to it are ignored. Returns
+    /// its original operation; `None` if it has no timers.
     pub(super) fn stop_timers(&mut self, id: RequestId) -> Option<Operation> {
         let record = &mut self.requests[id];
         let timer = record.timer.take()?;
@@ -151,8 +151,8 @@ impl Clients {
         timer.filter(|timer| timer.number == id.number)
     }
 
-    /// Decides what a client with timers makes of an answer. Returns it as the answer to the
-    /// original RPC, or `None` if the client ignores it: after another answer or the timeout, and
+    /// Decides what a client with timers makes of a response. Returns it as the response to the
+    /// original RPC, or `None` if the client ignores it: after another response or the timeout, and
     /// if it is a failure while other RPCs of the attempt may still succeed.
     pub(super) fn accept(
         &mut self,

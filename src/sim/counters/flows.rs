@@ -16,9 +16,10 @@ pub struct FlowTally {
     pub locations: Vec<FlowOutcomes>,
     /// In the order of the steps.
     pub steps: Vec<StepTally>,
-    /// The time of intact flows in nanoseconds, from their arrival to the end of their last step.
+    /// The time of successful flows in nanoseconds, from their arrival to the end of their last
+    /// step.
     pub time: Histogram,
-    /// The number of intact flows, by how often they repeated a step. The list ends with the
+    /// The number of successful flows, by how often they repeated a step. The list ends with the
     /// greatest number that occurred.
     pub retries: Vec<u64>,
     /// The number of flows in which a read went to its fallback.
@@ -48,7 +49,7 @@ pub struct FlowOutcomes {
 merge_fields!(FlowOutcomes { intact, failed });
 
 impl FlowOutcomes {
-    /// The number of broken flows, for any cause.
+    /// The number of failed flows, for any cause.
     pub fn all_failed(&self) -> u64 {
         self.failed.iter().sum()
     }
@@ -62,7 +63,7 @@ impl FlowOutcomes {
 /// What happened to flows at one of their steps.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StepTally {
-    /// Flows that broke at this step, in the order of [`FlowFailure::ALL`].
+    /// Flows that failed at this step, in the order of [`FlowFailure::ALL`].
     pub failed: [u64; FlowFailure::ALL.len()],
 }
 
@@ -108,7 +109,7 @@ impl FlowTally {
         self.retries[retries] += weight;
     }
 
-    /// Counts a flow that began at `location` and broke at the step with this position.
+    /// Counts a flow that began at `location` and failed at the step with this position.
     pub(crate) fn count_failed(
         &mut self,
         location: LocationIx,
@@ -120,7 +121,7 @@ impl FlowTally {
         self.steps[step].failed[cause as usize] += weight;
     }
 
-    /// Counts a flow in the phases in which it began. `failed` is `None` if it is intact.
+    /// Counts a flow in the phases in which it began. `failed` is `None` if it succeeded.
     pub(crate) fn count_in_phases(
         &mut self,
         times: &PhaseTimes,

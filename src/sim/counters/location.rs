@@ -182,8 +182,8 @@ impl LocationTally {
         self.probes[delay][origin as usize].count_times(is_fresh, weight);
     }
 
-    /// Ends a trial: records the counted immediate answers as latencies of 0, both here and in the
-    /// `totals` over all locations.
+    /// Ends a trial: records the counted immediate responses as latencies of 0, both here and in
+    /// the `totals` over all locations.
     pub(super) fn finish(&mut self, totals: &mut LocationTally) {
         for (op, total) in self.ops.iter_mut().zip(&mut totals.ops) {
             let immediate = std::mem::take(&mut op.immediate);
@@ -299,11 +299,11 @@ impl ProbeOrigin {
 /// Results of the operations of one kind.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct OpTally {
-    /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at
-    /// the end of a trial.
+    /// Time from the intended start to the response in nanoseconds. Immediate responses are added
+    /// at the end of a trial.
     pub latency: Histogram,
-    /// Answers without delay that are not yet in `latency`. Most cache hits are such answers, and a
-    /// counter is faster than the histogram.
+    /// Responses without delay that are not yet in `latency`. Most cache hits are such responses,
+    /// and a counter is faster than the histogram.
     immediate: u64,
     /// Number of retries.
     pub retries: u64,

@@ -71,8 +71,8 @@ pub struct Observations {
     /// Per location: bytes of values sent to other locations and to clients in the measured time.
     /// Empty without stations and links.
     pub egress: Vec<u128>,
-    /// The sum of one hash for each operation, over its answer and its completion time. It shows
-    /// whether two runs gave the same answers at the same times, in whatever order they simulated
+    /// The sum of one hash for each operation, over its response and its completion time. It shows
+    /// whether two runs gave the same responses at the same times, in whatever order they simulated
     /// them.
     pub fingerprint: u64,
     /// Started operations and received messages, including those of probes. They measure the work

@@ -58,7 +58,7 @@ pub struct NamespaceTally {
     pub polls: u128,
     /// Counts of caches with limited capacity, by tier and location; empty if there are none.
     pub bounded_caches: [Vec<BoundedCacheTally>; 2],
-    /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if
+    /// Bytes of values in responses to reads and gets of updates after the warm-up. Counted only if
     /// they have a price.
     ///
     /// Like all sums of bytes, it has 128 bits, because a single value can have `u64::MAX` bytes.
@@ -198,7 +198,7 @@ impl NamespaceTally {
             return;
         }
 
-        // Immediate answers reach the histograms over all locations only in `finish`.
+        // Immediate responses reach the histograms over all locations only in `finish`.
         let nonzero_latency = read.latency.filter(|&latency| latency != Duration::ZERO);
 
         let slice = self.timeline.index(read.invoked);
@@ -300,7 +300,7 @@ impl NamespaceTally {
             incidents.count_response(operation, answered);
         }
 
-        // Immediate answers reach the totals only in `finish`.
+        // Immediate responses reach the totals only in `finish`.
         if latency != Duration::ZERO {
             self.all
                 .op_mut(operation.kind)

@@ -22,9 +22,9 @@ pub struct IncidentTally {
     /// Failures among the operations that began in the second half of the time after the last
     /// incident.
     pub failed_after: Fraction,
-    /// The longest time in which reads got no answer.
+    /// The longest time in which reads got no response.
     pub unanswered_reads: UnansweredTally,
-    /// The longest time in which writes, updates and deletes got no answer.
+    /// The longest time in which writes, updates and deletes got no response.
     pub unanswered_writes: UnansweredTally,
     /// When `failed_after` begins to count.
     late_from: Time,

@@ -24,7 +24,7 @@ merge_fields!(RoutingTally {
 });
 
 impl RoutingTally {
-    /// Counts the wait of a read, in addition to its place in [`RoutingTally::at_primary`].
+    /// Records the wait of a read, which is also counted in [`RoutingTally::at_primary`].
     pub(crate) fn count_wait(&mut self, wait: Duration, weight: u64) {
         self.waiting += weight;
         self.waited_nanos += weighted(wait.as_nanos(), weight);

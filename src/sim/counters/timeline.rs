@@ -12,7 +12,7 @@ use edgelag_stats::{Histogram, Portion, Resolution};
 use super::even::{Divisible, even_out};
 use super::{CompletedRead, Fraction, TierOutcome, merge_fields};
 
-/// The counts of a slice with its place in time.
+/// The counts of a slice with its position in time.
 #[derive(Debug)]
 pub struct TimedSlice<'a, T> {
     /// Start of the slice in seconds.
@@ -125,9 +125,9 @@ impl Timeline {
         quotient
     }
 
-    /// Ends a trial: records the immediate answers as latencies of 0.
+    /// Ends a trial: records the immediate responses as latencies of 0.
     ///
-    /// Immediate answers are not counted here while the trial runs. Their number is the number of
+    /// Immediate responses are not counted here while the trial runs. Their number is the number of
     /// `reads` in a slice minus the number of latencies that the slice has recorded.
     pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
@@ -155,7 +155,7 @@ impl Timeline {
 /// Operations that began in one slice of time, over all locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NamespaceSlice {
-    /// Latency of reads in nanoseconds. Immediate answers are added at the end of a trial.
+    /// Latency of reads in nanoseconds. Immediate responses are added at the end of a trial.
     pub latency: Histogram,
     /// Completed writes, updates and deletes.
     pub writes: u64,

@@ -1,12 +1,12 @@
-//! The longest time in which clients asked and got no answer.
+//! The longest time in which clients asked and got no response.
 //!
-//! Such a time lies between two successive answers. It covers the time in which an operation
+//! Such a time lies between two successive responses. It covers the time in which an operation
 //! waits, and the time from one failure to the next. It does not cover a pause in which nobody
 //! asks.
 //!
 //! Operations are reported in any order, and by several threads, and there are too many to keep.
 //! So *checkpoints* divide the time into windows, and each window keeps only its extreme
-//! operations. That finds every gap between answers that contains a checkpoint. Checkpoints are
+//! operations. That finds every gap between responses that contains a checkpoint. Checkpoints are
 //! dense after the start and the end of each incident, where short gaps begin, and evenly spread
 //! elsewhere. The result uses only real operations, so it is never too long.
 
@@ -29,7 +29,7 @@ const MAX_CHANGES: usize = 64;
 /// further one.
 const FIRST_DELAY: Duration = Duration::from_nanos(1_000_000);
 
-/// A time without an answer.
+/// An outage: a time without a response.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct UnansweredTime {
     /// How long it was seen to last.
@@ -39,7 +39,7 @@ pub struct UnansweredTime {
     pub is_open: bool,
 }
 
-/// The time from the start of an operation to its answer or its failure.
+/// The time from the start of an operation to its response or its failure.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Wait {
     pub(super) began: Time,
@@ -58,7 +58,7 @@ pub struct ThinTraffic<'a> {
 }
 
 impl ThinTraffic<'_> {
-    /// The seconds below which a time without an answer may only be due to the operations that the
+    /// The seconds below which an outage may only be due to the operations that the
     /// sample lacks, if simulated ones with this mean `weight` arrive every `pause` seconds.
     pub fn blind_seconds(pause: f64, weight: f64) -> f64 {
         /// If every second operation fails, one in a million begins a run of this many failures.
@@ -75,7 +75,7 @@ pub(super) enum Outcome {
     Failed,
 }
 
-/// Finds the longest time without an answer for one kind of operations.
+/// Finds the longest outage for one kind of operations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UnansweredTally {
     /// The longest time at any one location, or at all locations together; `None` without
@@ -83,8 +83,8 @@ pub struct UnansweredTally {
     pub longest: Option<UnansweredTime>,
     #[serde(skip)]
     checkpoints: Arc<[Time]>,
-    /// The duration, if an incident lasts until then. Later answers do not count, because they come
-    /// only from cutting the incident short.
+    /// The duration, if an incident lasts until then. Later responses do not count, because they
+    /// come only from cutting the incident short.
     #[serde(skip)]
     cutoff: Option<Time>,
     /// For each location, its windows in order of time; none if it has no operations.
@@ -282,11 +282,11 @@ impl Extremes {
     }
 }
 
-/// The time between two successive answers.
+/// The time between two successive responses.
 struct Gap {
-    /// The earlier answer; [`Time::MIN`] before the first one.
+    /// The earlier response; [`Time::MIN`] before the first one.
     start: Time,
-    /// The later answer; [`Time::NEVER`] after the last one.
+    /// The later response; [`Time::NEVER`] after the last one.
     end: Time,
     /// The earliest start of the operations that still wait at `end`; [`Time::NEVER`] if none does.
     waiting_since: Time,
@@ -338,7 +338,7 @@ impl Gap {
     }
 }
 
-/// The longest time without an answer in these windows. It goes through them backwards, so that it
+/// The longest outage in these windows. It goes through them backwards, so that it
 /// knows which operations end later.
 fn longest_time(windows: &[Window], cutoff: Option<Time>) -> Option<UnansweredTime> {
     let mut longest = None;
@@ -372,7 +372,7 @@ fn longest_time(windows: &[Window], cutoff: Option<Time>) -> Option<UnansweredTi
             }
             longest = longest.max(gap.unanswered(cutoff));
 
-            // The failures of this window may also lie in the gap before its first answer.
+            // The failures of this window may also lie in the gap before its first response.
             failures.extend(failures_in_window);
             later_since = later_since.min(answered.oldest.began);
             waiting_since = later_since;
@@ -437,7 +437,8 @@ mod tests {
         tally.longest.unwrap().length.as_secs_f64()
     }
 
-    /// Failures at 9 s and at 90 s have no answer between them only because nothing was simulated.
+    /// Failures at 9 s and at 90 s have no response between them only because nothing was
+    /// simulated.
     #[test]
     fn the_gap_of_a_sample_is_no_time_without_an_answer() {
         let thin = ThinTraffic {

@@ -27,7 +27,7 @@ impl<'a> AccessDelay<'a> {
         self.draw(Purpose::AccessUp, read)
     }
 
-    /// The time that its answer takes from the location to the client.
+    /// The time that its response takes from the location to the client.
     #[inline]
     pub(super) fn down(self, read: RngStream) -> Duration {
         self.draw(Purpose::AccessDown, read)

@@ -204,7 +204,7 @@ impl<E> RadixHeap<E> {
     }
 }
 
-/// The place of a bucket in the heap.
+/// The position of a bucket in the heap.
 #[derive(Clone, Copy)]
 struct BucketId {
     level: u32,

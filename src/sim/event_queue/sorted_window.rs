@@ -54,7 +54,7 @@ impl<E> SortedWindow<E> {
         Some((key, self.slots[usize::from(key.slot())].take()?))
     }
 
-    /// Inserts an event at its place in the order.
+    /// Inserts an event at its position in the order.
     // Inlined, so that the caller builds the event in its slot instead of having it copied there.
     #[inline(always)]
     pub(super) fn insert(&mut self, key: EventKey, event: E) {
@@ -95,8 +95,8 @@ impl<E> SortedWindow<E> {
     }
 }
 
-/// One step of an insertion sort, in descending order. A binary search with one block move was twice
-/// as slow, because reading a block that was just written elsewhere stalls the processor.
+/// One step of an insertion sort, in descending order. A binary search with one block move was
+/// twice as slow, because reading a block that was just written elsewhere stalls the processor.
 fn insert_sorted(keys: &mut Vec<EventKey>, new_key: EventKey) {
     keys.push(new_key);
     let (mut hole, others) = keys.split_last_mut().expect("a key was just added");

@@ -21,7 +21,7 @@ pub(crate) struct SilentConnections<'a> {
     until: Time,
 }
 
-/// How long a request or an answer is resent: until its requester gives up.
+/// How long a request or a response is resent: until its requester gives up.
 pub(crate) fn patience(namespace: &Namespace) -> Duration {
     namespace.timeout.unwrap_or(STREAM_PATIENCE)
 }

@@ -132,7 +132,7 @@ fn count_up_to(
 
 impl Changes {
     /// Records the version that a step of a change has been issued. Readers may see it before the
-    /// flow has its answer.
+    /// flow has its response.
     pub(crate) fn link_version(
         &mut self,
         case: &Case,

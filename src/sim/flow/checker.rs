@@ -19,7 +19,7 @@ pub(crate) enum Wanted {
     Change(Link, ChangeNumber),
 }
 
-/// How the answer to a read compares with what was wanted.
+/// How the response to a read compares with what was wanted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Found {
     Older,
@@ -78,8 +78,8 @@ impl FlowChecker<'_> {
         Some(Version::present(version.number()))
     }
 
-    /// Compares the answer to a read with what was wanted. "Not found" is newer than the value that
-    /// has expired or was deleted.
+    /// Compares the response to a read with what was wanted. "Not found" is newer than the value
+    /// that has expired or was deleted.
     pub(crate) fn compare_response(&self, read: &Response, wanted: Wanted) -> Found {
         if self.finds_removed(read, wanted) {
             return Found::Newer;

@@ -1,4 +1,4 @@
-//! Records the flows that break, so that `why` can explain them.
+//! Records the flows that fail, so that `why` can explain them.
 
 use rustc_hash::FxHashMap;
 
@@ -13,7 +13,7 @@ use crate::flow::{EndedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{ChangeVersions, FailedFlow, Record};
 
-/// The operations of the flows in progress, and of those that broke.
+/// The operations of the flows in progress, and of those that failed.
 #[derive(Default)]
 pub(crate) struct FlowLog {
     /// In the order of their end. The number of its change identifies a flow.
@@ -35,7 +35,7 @@ struct LoggedFlow {
     culprit: Culprit,
 }
 
-/// The key of the last step that broke a flow.
+/// The key of the last step that made a flow fail.
 struct Culprit {
     cause: FlowFailure,
     /// The position of its item in the flow.
@@ -47,7 +47,7 @@ struct Culprit {
 }
 
 impl FlowLog {
-    /// Notes an operation of the current step of a flow, with its place in the history.
+    /// Notes an operation of the current step of a flow, with its position in the history.
     pub(crate) fn add(&mut self, running: &RunningFlow, ended: EndedPart, record: HistoryIx) {
         let parts = self.running.entry(running.change).or_default();
         parts.push(LoggedPart {
@@ -94,7 +94,7 @@ impl FlowLog {
         });
     }
 
-    /// The flows that have broken. `records` are all operations of the trial.
+    /// The flows that have failed. `records` are all operations of the trial.
     pub(crate) fn into_failed_flows(
         self,
         changes: &Changes,

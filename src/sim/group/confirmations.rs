@@ -26,7 +26,7 @@ struct Confirmation {
     entry: EntryPoint,
     /// The read that requested it.
     requested_by: ExchangeId,
-    /// Further reads that requested it, because it took too long. The first answer to any of them
+    /// Further reads that requested it, because it took too long. The first response to any of them
     /// ends the confirmation.
     repeated_by: Vec<ExchangeId>,
     /// When it was last requested.

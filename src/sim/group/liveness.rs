@@ -140,7 +140,7 @@ impl ReplicaGroup<'_> {
             .is_some_and(|leader| self.placement.at[leader] == at)
     }
 
-    /// Whether the leader at a location refuses writes, because it has been cut off for too long.
+    /// Whether the leader at a location rejects writes, because it has been cut off for too long.
     #[inline]
     pub(crate) fn is_fenced(&self, at: LocationIx, now: Time) -> bool {
         if let Some(after) = self.spec.policy.fence_after()

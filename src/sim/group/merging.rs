@@ -76,7 +76,7 @@ impl ReplicaGroup<'_> {
             return UpdateConflict::default();
         };
 
-        // Judged first: a base never includes its own update.
+        // Checked first: a base never includes its own update.
         let has_outdated_base = base.is_some_and(|base| {
             let included = self.replicas.included(base);
             ledger.check(key, included, now, now).is_stale()

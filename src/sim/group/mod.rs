@@ -257,7 +257,8 @@ impl<'a> ReplicaGroup<'a> {
         self.replicas.expirations().expires_at(key, version)
     }
 
-    /// The answer of a location that has this value at `now`: "not found" if the value has expired.
+    /// The response of a location that has this value at `now`: "not found" if the value has
+    /// expired.
     #[inline]
     pub(crate) fn without_expired(&self, key: KeyId, snapshot: Snapshot, now: Time) -> Snapshot {
         let expirations = self.replicas.expirations();

@@ -46,7 +46,7 @@ pub(crate) struct Observers {
     followed_writes: Vec<FollowedWrites>,
     /// The question of [`ask`](crate::ask), if that runs the trial.
     question: Option<Question>,
-    /// The answers to it that have arrived.
+    /// The responses to it that have arrived.
     responses: Vec<HypotheticalRead>,
 
     /// The observers' counts for each namespace.
@@ -138,7 +138,8 @@ impl Observers {
         self.new_events.push(DueEvent { at, event });
     }
 
-    /// Schedules the events and sends the probes that the observers have asked for since the last call.
+    /// Schedules the events and sends the probes that the observers have asked for since the last
+    /// call.
     #[inline]
     pub(crate) fn flush(&mut self, context: &mut Context, effects: &mut Effects) {
         if self.new_events.is_empty() && self.new_probes.is_empty() {

@@ -116,7 +116,7 @@ impl Observers {
         }
     }
 
-    /// Judges and counts a probe that has returned the version `response`.
+    /// Checks and counts a probe that has returned the version `response`.
     pub(super) fn probe_answered(
         &mut self,
         view: &View,

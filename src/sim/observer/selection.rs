@@ -4,7 +4,7 @@ use edgelag_base::{Probability, Time};
 
 use crate::trial::Trial;
 
-/// How an observed write or a broken flow counts.
+/// How an observed write or a failed flow counts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Observed {
     /// How often it is counted; at least 1.

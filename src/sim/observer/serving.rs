@@ -212,7 +212,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// The worst answer of the replicas to a read that `sender` sends them, and when it improves
+    /// The worst response of the replicas to a read that `sender` sends them, and when it improves
     /// without any event; [`Time::NEVER`] if it does not.
     fn response_of_store(&self, sender: LocationIx) -> (WorstResponse, Time) {
         let mut response = self.response_of_replicas(sender);
@@ -233,7 +233,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// Follows an answer of the replicas back to a client.
+    /// Follows a response of the replicas back to a client.
     fn through_caches(&self, response: WorstResponse, caches: &CacheContents) -> Serving {
         let are_settled = caches.are_settled();
         Serving {
@@ -297,7 +297,7 @@ impl<'w> Inspection<'w> {
         content
     }
 
-    /// The worst answer on any route of a read that `sender` sends to the replicas.
+    /// The worst response on any route of a read that `sender` sends to the replicas.
     fn response_of_replicas(&self, sender: LocationIx) -> WorstResponse {
         let policy = &self.namespace.spec.policy;
         let placement = self.namespace.placement_of_clients();
@@ -319,7 +319,7 @@ impl<'w> Inspection<'w> {
         worst
     }
 
-    /// The worst answer of the store, if its replicas would give `response` without errors.
+    /// The worst response of the store, if its replicas would give `response` without errors.
     fn with_errors(&self, response: WorstResponse) -> WorstResponse {
         let namespace = self.namespace.index;
         match self.view.context.active_faults() {
@@ -468,7 +468,7 @@ impl<'w> Inspection<'w> {
             && !group.lease_expired(read, self.now)
     }
 
-    /// The worst that `from` gets if `to` gives this answer. If only the way back is down, a
+    /// The worst that `from` gets if `to` gives this response. If only the way back is down, a
     /// retransmission can still deliver it.
     fn over_link(
         &self,

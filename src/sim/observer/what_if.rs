@@ -82,7 +82,7 @@ impl Observers {
     }
 }
 
-/// Judges a read that returns `version` now, without counting it.
+/// Checks a read that returns `version` now, without counting it.
 fn check(view: &View, question: &Question, version: Version) -> Verdict {
     let group = &view.groups[question.namespace];
     let now = view.context.now();

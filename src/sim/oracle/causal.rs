@@ -56,7 +56,7 @@ impl CausalLedger {
         history[replica].log.commit(number as usize - 1, now);
     }
 
-    /// Judges a read of `key` that begins at `invoked` and returns at `now`. `included` is the
+    /// Checks a read of `key` that begins at `invoked` and returns at `now`. `included` is the
     /// number of writes of each replica in the result. The expected result includes all commits up
     /// to `invoked`.
     pub(crate) fn check(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
@@ -99,7 +99,7 @@ impl CausalLedger {
 }
 
 impl ReplicaWrites {
-    /// Judges a read whose result includes the first `included` of these writes.
+    /// Checks a read whose result includes the first `included` of these writes.
     fn check(&self, included: usize, invoked: Time, now: Time) -> Verdict {
         let commits = self.log.commits();
         let newest = newest_committed(commits, invoked, commits.len());

@@ -106,8 +106,8 @@ impl Cause {
 
 /// The cause of a stale read whose first missed commit was at `missed`.
 ///
-/// The blame goes to a place that holds the old value when it is read. A cache that answers with an
-/// overwritten value has found that place, and named it in [`Snapshot::kept_by`].
+/// The blame goes to a component that holds the old value when it is read. A cache that answers
+/// with an overwritten value has found that component, and named it in [`Snapshot::kept_by`].
 ///
 /// `source` is how the tier `first` has answered the request. Whatever made replicas return the old
 /// value after the commit counts as [`Cause::ReplicaBehind`] here.

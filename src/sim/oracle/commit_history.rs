@@ -45,7 +45,7 @@ impl CommitHistory {
     }
 }
 
-/// Judges reads by a commit history. Fastest if reads are judged roughly in order of time.
+/// Checks reads against a commit history. Fastest if reads are checked roughly in order of time.
 #[derive(Clone, Debug)]
 pub(crate) struct CommitReader {
     history: Arc<CommitHistory>,
@@ -82,7 +82,7 @@ impl CommitReader {
         }
     }
 
-    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
+    /// Checks a read of `key` that begins at `invoked` and returns `version` at `now`.
     #[inline]
     pub(crate) fn check(
         &mut self,
@@ -103,7 +103,7 @@ impl CommitReader {
         verdict
     }
 
-    /// Loads the data for judging a key into the processor's cache.
+    /// Loads the data for checking a key into the processor's cache.
     ///
     /// The result has no meaning; the caller uses it only to keep the compiler from removing the
     /// load. No branch depends on the loaded value, so the processor can load the data of many keys

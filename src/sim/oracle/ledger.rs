@@ -10,7 +10,7 @@ use super::write_order::{Ordinal, WriteOrder};
 ///
 /// A write is first *issued* its version, and *commits* later, or never.
 ///
-/// Old commits can be [freed](Ledger::free_before). Answers about the remaining versions stay the
+/// Old commits can be [freed](Ledger::free_before). Results for the remaining versions stay the
 /// same; all others are wrong, which [`Ledger::needs_freed`] reveals.
 #[derive(Default)]
 pub(crate) struct Ledger {
@@ -69,7 +69,7 @@ impl Ledger {
         version
     }
 
-    /// Issues the version with this place, such as one that another ledger has issued before.
+    /// Issues the version with this ordinal, such as one that another ledger has issued before.
     pub(crate) fn issue_at(&mut self, key: KeyId, ordinal: Ordinal) {
         self.order.insert(key, ordinal);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
@@ -192,7 +192,7 @@ impl Ledger {
         Some(history.number_at(rank + skipped))
     }
 
-    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
+    /// Checks a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
     /// must know all commits up to `now`.
     pub(crate) fn check(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
         let Some(history) = self.histories.get(key) else {
@@ -289,13 +289,13 @@ impl Ledger {
 /// The writes of one key. Ranks count only the versions that have not been freed.
 #[derive(Debug, Default)]
 struct KeyHistory {
-    /// The places of the versions in ascending order, if their numbers are timestamps. If the
+    /// The ordinals of the versions in ascending order, if their numbers are timestamps. If the
     /// versions are simply numbered 1, 2, 3, …, the list stays empty.
     ordinals: Vec<Ordinal>,
     log: CommitLog,
     /// The rank of the newest committed version.
     newest: usize,
-    /// When that version committed. A copy, so that judging a fresh read does not load the log.
+    /// When that version committed. A copy, so that checking a fresh read does not load the log.
     last_commit: Time,
     /// The number of freed versions, which came before all others.
     freed: u32,
@@ -312,7 +312,7 @@ impl KeyHistory {
         }
     }
 
-    /// The number of versions up to and including a place.
+    /// The number of versions up to and including an ordinal.
     fn rank_of(&self, ordinal: Ordinal) -> usize {
         if self.ordinals.is_empty() {
             ordinal.number.saturating_sub(self.freed) as usize

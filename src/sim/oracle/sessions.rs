@@ -56,7 +56,7 @@ pub struct SessionOp {
     pub rank: u32,
     /// When the client sent the request.
     pub begun: Time,
-    /// When the client received the answer.
+    /// When the client received the response.
     pub ended: Time,
 }
 
@@ -217,7 +217,7 @@ struct Dependency {
 }
 
 impl Dependency {
-    /// Judges a read whose client has seen a write that depends on this.
+    /// Checks a read whose client has seen a write that depends on this.
     fn check(&self, read: &CompactOp, violated: &mut ViolatedGuarantees) {
         if read.rank < self.highest_read {
             violated.add(Guarantee::WritesFollowReads);

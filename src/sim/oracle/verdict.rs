@@ -59,7 +59,7 @@ pub(super) fn newest_committed(commits: &[Commit], time: Time, guess: usize) -> 
     partition_point_near(commits, guess, |commit| commit.suffix_min <= time)
 }
 
-/// Judges a read that begins at `invoked` and returns the version of rank `returned` at `now`.
+/// Checks a read that begins at `invoked` and returns the version of rank `returned` at `now`.
 ///
 /// `newest` is the result of [`newest_committed`] for `invoked`. Commits after `now` may be known
 /// already and are ignored.

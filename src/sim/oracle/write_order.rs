@@ -1,15 +1,15 @@
-//! The order of writes by which reads are judged.
+//! The order of writes that reads are checked against.
 //!
 //! It is the order of the versions, in which replicas keep them, with one exception. A wrong clock
 //! can give a write an earlier time stamp than a version that had committed before the write began.
-//! Replicas then *discard* the write, although it is the newer one in real time. Its place is after
-//! all versions that had committed when it began.
+//! Replicas then *discard* the write, although it is the newer one in real time. Its ordinal is
+//! after all versions that had committed when it began.
 
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, Version};
 
-/// The place of a version among those of its key. A greater place is newer.
+/// The ordinal of a version among those of its key. A greater ordinal is newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Ordinal {
     /// The number of the version or, if it is discarded, that of the version that supersedes it.
@@ -21,7 +21,7 @@ pub struct Ordinal {
 }
 
 impl Ordinal {
-    /// The place of a version that is not discarded.
+    /// The ordinal of a version that is not discarded.
     pub const fn from_version(version: Version) -> Ordinal {
         let number = version.number();
         Ordinal {
@@ -49,7 +49,7 @@ impl Ordinal {
 /// The order of the writes of a namespace.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOrder {
-    /// The places of discarded versions, by key and number.
+    /// The ordinals of discarded versions, by key and number.
     discarded: FxHashMap<(KeyId, u32), Ordinal>,
 }
 
@@ -67,7 +67,7 @@ impl WriteOrder {
         discarded.copied().unwrap_or(Ordinal::from_version(version))
     }
 
-    /// A place for a new version that the version at `superseding` makes replicas discard.
+    /// An ordinal for a new version that the version at `superseding` makes replicas discard.
     pub(super) fn ordinal_after(&self, superseding: Ordinal, version: Version) -> Ordinal {
         Ordinal {
             anchor: superseding.anchor,

@@ -75,7 +75,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Enters a commit in the record against which reads are judged. Returns how the write
+    /// Enters a commit in the record that reads are checked against. Returns how the write
     /// conflicts with updates; `None` if the namespace keeps no account of them.
     fn record_commit(
         &mut self,

@@ -28,7 +28,7 @@ pub(crate) struct ReadOutcome {
     pub(crate) is_from_leader: bool,
 }
 
-/// A replica's answer to a read.
+/// A replica's response to a read.
 #[derive(Clone, Copy, Debug)]
 struct ReplicaResponse {
     /// When it reaches the coordinator.
@@ -112,7 +112,7 @@ impl ComputedReads {
                 begun + up,
             ));
         });
-        // Stable, because answers of the same instant arrive in the order of their requests.
+        // Stable, because responses of the same instant arrive in the order of their requests.
         responses.sort_by_key(|response| (response.arrives, response.read_at));
 
         let (last, earlier) = responses[..usize::from(needed)]
@@ -160,7 +160,7 @@ fn coordinator_delays(
     (up.unwrap_or_default(), down.unwrap_or_default())
 }
 
-/// The answer of a replica that the coordinator asks at `sent`.
+/// The response of a replica that the coordinator asks at `sent`.
 #[inline]
 fn ask_replica(
     trial: &Trial,

@@ -195,7 +195,7 @@ impl ReplicaHandler<'_, '_> {
             && matches!(outgoing.delivery, Delivery::Independent)
             && let Participant::Replica(voter) = from
         {
-            // Simultaneous confirmations arrive in request order, like the answers to reads.
+            // Simultaneous confirmations arrive in request order, like the responses to reads.
             let rank = priority::rank_of_confirmation(running.rank, voter);
             self.context.at_ranked(arrival, priority, rank, event);
         } else {

@@ -1,5 +1,5 @@
 //! Reads with a session token. If a replica is behind the token, the read waits or goes to another
-//! replica. Answers carry the position in the log that the token takes over.
+//! replica. Responses carry the position in the log that the token takes over.
 
 use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::case::WhenBehind;
@@ -102,7 +102,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Adds a position in the log to the answer that a replica is about to send to a user with a
+    /// Adds a position in the log to the response that a replica is about to send to a user with a
     /// token: that of the user's write, or else that of the replica.
     #[inline]
     pub(super) fn attach_position(&mut self, id: ExchangeId) {

@@ -24,9 +24,9 @@ impl ReplicaHandler<'_, '_> {
             .join(entry, id, &mut running.holds, self.context.now())
     }
 
-    /// Ends the confirmation that a read has requested, when its answer leaves the confirming
+    /// Ends the confirmation that a read has requested, when its response leaves the confirming
     /// member or has timed out. The reads that have waited share the next one: each is simulated as
-    /// an exchange of its own, but the answer to the first ends the confirmation.
+    /// an exchange of its own, but the response to the first ends the confirmation.
     #[inline]
     pub(super) fn end_confirmation(&mut self, id: ExchangeId) {
         if !self.group.shares_confirmations() {

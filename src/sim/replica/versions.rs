@@ -58,7 +58,7 @@ impl ReplicaGroup<'_> {
         None
     }
 
-    /// Gives a write its place in the order of its key, if replicas do not merge. Its client has
+    /// Gives a write an ordinal within its key, if replicas do not merge. Its client has
     /// `begun` it at that time.
     fn next_version(
         &mut self,

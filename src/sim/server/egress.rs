@@ -108,9 +108,9 @@ impl Stations<'_> {
         Ok(link.free.max(now).since(now))
     }
 
-    /// Sends the result of a read to the client. Returns the delay of the answer, increased by the
-    /// time until the link has sent it. If the location goes down before, the operation fails at
-    /// that time.
+    /// Sends the result of a read to the client. Returns the delay of the response, increased by
+    /// the time until the link has sent it. If the location goes down before, the operation fails
+    /// at that time.
     pub(crate) fn transfer_to_client(
         &mut self,
         context: &Context,

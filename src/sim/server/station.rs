@@ -90,7 +90,7 @@ struct Station<'a> {
     spec: &'a StationSpec,
     /// Waiting requests in order of arrival.
     waiting: VecDeque<Waiting>,
-    /// Work that gets a server only while no request waits. It takes no place in the queue.
+    /// Work that gets a server only while no request waits. It takes no queue slot.
     background: VecDeque<(Task, Job)>,
     /// Time of the last change of the queue.
     queue_changed: Time,

@@ -1,4 +1,4 @@
-//! The history of a trial: a record of each operation, and of each flow that broke.
+//! The history of a trial: a record of each operation, and of each flow that failed.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +20,14 @@ pub struct History {
     pub unordered: Vec<NamespaceIx>,
     /// The order of writes in each namespace. Where it is missing, it is that of the versions.
     pub orders: Vec<WriteOrder>,
-    /// The measured flows that broke, in the order of their end. The history of one key has none.
+    /// The measured flows that failed, in the order of their end. The history of one key has none.
     pub failed_flows: Vec<FailedFlow>,
     /// For each record of a sampled trial, see [`History::weight`]; empty for other trials.
     pub weights: Vec<u64>,
 }
 
 /// One operation of a client. An update has two records: a read, and a write that begins after the
-/// answer to the read. An update that the owner applies has only the write.
+/// response to the read. An update that the owner applies has only the write.
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
     /// Who began the operation. A client without a session has only this one.
@@ -57,7 +57,8 @@ pub enum Status {
     Done,
     /// The operation failed and had no effect.
     Failed,
-    /// The client received no answer to a write, which may have been stored or may still be stored.
+    /// The client received no response to a write, which may have been stored or may still be
+    /// stored.
     Unknown,
 }
 
@@ -247,16 +248,16 @@ impl Record {
     }
 }
 
-/// A measured flow that broke. Of steps with several keys, it has the key that broke it.
+/// A measured flow that failed. Of steps with several keys, it has the key that made it fail.
 #[derive(Clone, Debug)]
 pub struct FailedFlow {
     /// Its position in the case.
     pub flow: FlowIx,
-    /// Why it broke.
+    /// Why it failed.
     pub cause: FlowFailure,
     /// For how many flows it stands; 1 unless the trial is sampled.
     pub weight: u64,
-    /// The attempts at each step, up to the step that broke. No list is empty. If the client has
+    /// The attempts at each step, up to the step that failed. No list is empty. If the client has
     /// repeated an operation within an attempt, this is the last one.
     pub attempts: Vec<Vec<Record>>,
     /// If it found too new a version: for how long the required one had been replaced.
@@ -278,7 +279,7 @@ pub struct ChangeVersions {
 }
 
 impl FailedFlow {
-    /// The position of the step that broke, from 0.
+    /// The position of the step that failed, from 0.
     pub fn last_step(&self) -> usize {
         self.attempts.len() - 1
     }
@@ -288,7 +289,7 @@ impl FailedFlow {
         &self.attempts[0][0]
     }
 
-    /// The operation with which it broke.
+    /// The operation with which it failed.
     pub fn last(&self) -> &Record {
         self.result_of(self.last_step())
     }
@@ -330,7 +331,7 @@ impl History {
             .collect()
     }
 
-    /// The place of an operation's version in the order of writes, by which reads are judged.
+    /// The ordinal of an operation's version in the order of writes that reads are checked against.
     pub fn ordinal(&self, record: &Record) -> Ordinal {
         match self.orders.get(record.namespace.index()) {
             Some(order) => order.ordinal(record.key, record.version()),
@@ -339,7 +340,7 @@ impl History {
     }
 
     /// The session guarantees that each operation violated, in the order of the records. Operations
-    /// without effect violate none. Operations in unordered namespaces are not judged.
+    /// without effect violate none. Operations in unordered namespaces are not checked.
     pub fn violations(&self) -> Vec<ViolatedGuarantees> {
         let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
         for (namespace, indices) in self.by_namespace() {
@@ -364,7 +365,7 @@ impl History {
         indices
     }
 
-    /// Judges the operations of a namespace whose versions have one order. `indices` are those of
+    /// Checks the operations of a namespace whose versions have one order. `indices` are those of
     /// its records, and `violations` has the order of all records.
     fn check_by_order(
         &self,

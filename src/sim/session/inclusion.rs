@@ -1,12 +1,12 @@
 //! Session guarantees if replicas merge. The versions of a key then have no single order, so reads
-//! are judged by inclusion: whether one version includes all writes of another.
+//! are checked by inclusion: whether one version includes all writes of another.
 //!
 //! Operation a of a client precedes its operation b if a had been answered when b began. A read
 //! violates *read your writes* if its result does not include everything that the client had
 //! written to the key before. It violates *monotonic reads* if its result does not include
 //! everything that the client had read from the key before. The other two guarantees concern the
 //! order of writes. Inclusion defines this order in the same way for all readers, so these
-//! guarantees are not judged.
+//! guarantees are not checked.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -17,11 +17,11 @@ use edgelag_model::replication::Replicas;
 use crate::oracle::{ClientId, Guarantee, ViolatedGuarantees};
 use crate::session::history::{History, Record, Status};
 
-/// The guarantees that are judged by inclusion.
+/// The guarantees that are checked by inclusion.
 pub(super) const BY_INCLUSION: [Guarantee; 2] =
     [Guarantee::ReadYourWrites, Guarantee::MonotonicReads];
 
-/// Judges each answered read among the records of a namespace, which have these indices. Stores the
+/// Checks each answered read among the records of a namespace, which have these indices. Stores the
 /// guarantees that it violated in `violations`, which has the order of the history.
 pub(super) fn check_by_inclusion(
     history: &History,

@@ -104,7 +104,7 @@ struct Moment {
     index: usize,
 }
 
-/// The earliest answer in each group of operations.
+/// The earliest response in each group of operations.
 struct FirstResponses<Group>(FxHashMap<Group, Moment>);
 
 impl<Group> Default for FirstResponses<Group> {

@@ -41,7 +41,7 @@ enum RecordingScope {
 }
 
 impl Recorder {
-    /// Creates a recorder of the operations that are needed to judge session guarantees; `None` if
+    /// Creates a recorder of the operations that are needed to check session guarantees; `None` if
     /// no client has a session.
     pub(crate) fn for_sessions(case: &Case) -> Option<Box<Recorder>> {
         if case
@@ -70,7 +70,7 @@ impl Recorder {
     }
 
     /// Creates a recorder of the operations from outside the simulation, and of those whose users
-    /// act on earlier answers.
+    /// act on earlier responses.
     pub(crate) fn for_outside(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |population| {
             if population.is_outside() || Users::depend_on_answers(population) {
@@ -148,7 +148,7 @@ impl Recorder {
     }
 
     /// Records the start of an operation. Returns its new request record, which knows the user and
-    /// the place in the history.
+    /// the position in the history.
     pub(crate) fn begin(
         &mut self,
         case: &Case,
@@ -235,7 +235,7 @@ impl Recorder {
         self.users.receive(record);
     }
 
-    /// Records the answer to a write.
+    /// Records the response to a write.
     pub(crate) fn written(&mut self, index: HistoryIx, now: Time, version: Version) {
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());
@@ -267,7 +267,7 @@ impl Recorder {
         }
     }
 
-    /// Records the commit of a write. The client usually receives the answer later. Returns the
+    /// Records the commit of a write. The client usually receives the response later. Returns the
     /// record so far; `None` if it was complete before.
     pub(crate) fn committed(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
         let record = &mut self.records[index.0 as usize];

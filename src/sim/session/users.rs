@@ -63,7 +63,7 @@ impl Users {
         }
     }
 
-    /// Whether the reads of these clients depend on the answers that their user has received.
+    /// Whether the reads of these clients depend on the responses that their user has received.
     pub(super) fn depend_on_answers(population: &Population) -> bool {
         population.token.is_some() || primary_after_write(population).is_some()
     }
@@ -168,7 +168,7 @@ impl Users {
             .is_some_and(|&until| now < until)
     }
 
-    /// A user receives the answer to a read or a write that has succeeded.
+    /// A user receives the response to a read or a write that has succeeded.
     pub(super) fn receive(&mut self, response: &Record) {
         if response.kind != OpKind::Read
             && let Some(window) = self.primary_after_write[response.client.population]

@@ -51,7 +51,7 @@ pub enum StepKind {
     Failed {
         /// The attempt.
         trace_id: RequestTrace,
-        /// Why it has no answer.
+        /// Why it has no response.
         failure: Failure,
     },
     /// A client sends a hedged read: a copy of a read that has no response yet.

@@ -198,7 +198,7 @@ impl<'a> Trial<'a> {
         (from != to).then(|| self.network.delay(leg, from, to, rng_stream))
     }
 
-    /// The purpose of the draw for the delay of an answer: that of its request, if both take half
+    /// The purpose of the draw for the delay of a response: that of its request, if both take half
     /// of one round trip.
     #[inline]
     pub(crate) fn response_purpose(

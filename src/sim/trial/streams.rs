@@ -88,7 +88,7 @@ pub(crate) enum Purpose {
     Service = 50,
     /// A hedged read.
     Hedge = 51,
-    /// The wait or refusal that the full load gives a sampled request.
+    /// The wait or rejection that the full load gives a sampled request.
     Turn = 52,
     /// The location of an operation, if its trace row has none or its step has several.
     Placed = 60,

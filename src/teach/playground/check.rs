@@ -26,11 +26,11 @@ pub(crate) struct Overview {
     controls: Vec<Control>,
 }
 
-/// An error with its place.
+/// An error with its span.
 #[derive(Debug, Serialize)]
 pub(crate) struct TextError {
     message: String,
-    /// A short text for the place; may be empty.
+    /// A short label for the span; may be empty.
     label: String,
     help: Vec<String>,
     /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the

@@ -1,11 +1,11 @@
-//! Why a request of the page has no answer.
+//! Why a request of the page has no response.
 
 use edgelag_scenario::text::LoadError;
 use edgelag_sim::TrialError;
 
 use crate::recording::RecordingError;
 
-/// The page shows the message in place of the answer.
+/// The page shows the message instead of the result.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RequestError {
     #[error("invalid request: {0}")]
@@ -21,7 +21,7 @@ pub(crate) enum RequestError {
     UnknownLesson { name: String },
     #[error("`{control}` has no such choice")]
     UnknownChoice { control: String },
-    #[error("{prediction} is no answer to this question")]
+    #[error("{prediction} is not a valid answer to this question")]
     ImpossiblePrediction { prediction: f64 },
     #[error(transparent)]
     Scenario(#[from] LoadError),

@@ -43,7 +43,7 @@ enum Request {
     Reads(reads::Readers),
     /// Explains a stale read of the moving world.
     Explain(explain::StaleRead),
-    /// Judges the prediction of a student.
+    /// Grades a student's prediction.
     Predict(lessons::Guess),
     /// Runs a lesson with the settings that a student has chosen.
     Try(lessons::Attempt),
@@ -69,7 +69,7 @@ fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
     Ok(answer)
 }
 
-/// The answer to a request that has failed: a JSON object whose only field is `failure`.
+/// The response to a request that has failed: a JSON object whose only field is `failure`.
 pub(crate) fn failure(reason: &impl Display) -> Vec<u8> {
     #[derive(Serialize)]
     struct Failure {
@@ -98,5 +98,5 @@ pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
 }
 
 fn to_json(answer: &impl Serialize) -> Vec<u8> {
-    serde_json::to_vec(answer).expect("all keys of answers are strings")
+    serde_json::to_vec(answer).expect("all response keys are strings")
 }

@@ -1,4 +1,4 @@
-//! The answers to the readers of "Catch the old value".
+//! The responses to the readers of "Catch the old value".
 
 use serde::{Deserialize, Serialize};
 

@@ -314,7 +314,7 @@ impl MessageReader {
         }
     }
 
-    /// Adds the answer to an operation that was served at another location than that of its client.
+    /// Adds the response to an operation served away from its client's location.
     fn return_answer(&mut self, request: RequestTrace, client: Endpoint, content: Content) {
         let Some(server) = self.served.remove(&request) else {
             return;
@@ -332,7 +332,7 @@ impl MessageReader {
         self.add(request, transit, content);
     }
 
-    /// Adds the answers to writes that were served at another location. The trace has only those to
+    /// Adds the responses to writes served at another location. The trace has only those to
     /// reads.
     fn return_writes(&mut self, history: &History) {
         let mut writers: BTreeMap<Version, Endpoint> = BTreeMap::new();

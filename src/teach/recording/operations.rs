@@ -11,7 +11,7 @@ use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
 use super::messages::RequestNumbers;
 use super::period::Period;
 
-/// An operation of a client. An update has two: a read, and a write after the answer.
+/// An operation of a client. An update has two: a read, and a write after the response.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedOperation {
     /// `read`, `write` or `delete`.
@@ -20,7 +20,7 @@ pub struct RecordedOperation {
     pub location: u16,
     /// When it starts.
     pub begun_ns: i64,
-    /// When the client receives the answer or stops waiting; `None` if that is after the end of the
+    /// When the client gets the response or stops waiting; `None` if that is after the end of the
     /// recording.
     pub(crate) ended_ns: Option<i64>,
     /// The version that it returned or wrote, if known.
@@ -151,7 +151,7 @@ impl RecordedOperation {
     fn as_known_at(record: &Record, until: Time) -> RecordedOperation {
         let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
         let has_ended = record.ended() < until;
-        // A write has its version as soon as the coordinator issues it, a read only with its answer.
+        // A write has its version as soon as the coordinator issues it, a read only on response.
         let version = if record.writes() || has_ended {
             record.known_version()
         } else {

@@ -96,7 +96,7 @@ struct Candidate {
 pub(super) fn choose(history: &History) -> Option<Story> {
     let mut by_key: BTreeMap<(NamespaceIx, KeyId), Vec<&Record>> = BTreeMap::new();
     for (position, record) in history.records.iter().enumerate() {
-        // Outside of the stretches of a sample, caches are still filling, or nobody reads.
+        // Outside the sampling windows, caches are still filling, or nobody reads.
         if history.weight(position) == 0 {
             continue;
         }

@@ -9,7 +9,7 @@ use super::cycles::{Cycle, EdgeCaches};
 use super::{Expected, Formula};
 
 const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D \
-                       the duration of a fetch";
+                       the fetch latency";
 const HITS: Formula = Formula {
     expression: "λT / (1 + λ(D + T))",
     symbols: SYMBOLS,
@@ -22,8 +22,8 @@ const FETCHES: Formula = Formula {
 const STALE: Formula = Formula {
     expression: "λ(T − (1 − e^(−μT)) / μ) / (1 + λ(D + T))",
     symbols: SYMBOLS,
-    source: "integral over the renewal cycle of the hit ratio; T includes the way back of \
-             the fetch",
+    source: "integral over the renewal cycle of the hit ratio; T includes the fetch's \
+             return trip",
 };
 const BEHIND: Formula = Formula {
     expression: "λμT² / 2 / (1 + λ(D + T))",
@@ -32,21 +32,21 @@ const BEHIND: Formula = Formula {
 const MISSED_OWN: Formula = Formula {
     expression: "λ(T − d) / (1 + λ(D + T))",
     symbols: "for each key: λ reads per second where users read back, d seconds after their write; \
-              T the TTL, D the duration of a fetch",
-    source: "the share of time in which the entry is older than d",
+              T the TTL, D the fetch latency",
+    source: "the fraction of time the entry is older than d",
 };
 const PURGED_HITS: Formula = Formula {
     expression: "λA / (1 + λ(D + A)), A = (1 − e^(−νT)) / ν",
     symbols: "for each key and location: λ reads and ν arriving purges per second, T the TTL, D \
-              the duration of a fetch",
+              the fetch latency",
     source: "the renewal cycle of the hit ratio, which also ends when a purge arrives",
 };
 const PURGED_STALE: Formula = Formula {
     expression: "λ ∫₀ᵀ e^(−νx) (1 − e^(−ν min(x, δ) − pμx)) dx / (1 + λ(D + A))",
-    symbols: "the share of time in which a cache has an outdated entry; for each key and location: \
+    symbols: "the fraction of time a cache holds a stale entry; for each key and location: \
               λ reads and μ writes per second, a share p of the purges is lost, and ν per second \
-              arrive after δ seconds; T the TTL, D the duration of a fetch, A the mean time for \
-              which an entry is used",
+              arrive after δ seconds; T the TTL, D the fetch latency, A the mean entry \
+              lifetime",
     ..PURGED_HITS
 };
 
@@ -120,7 +120,7 @@ fn mean_over_reads(cycles: &[Cycle], time: fn(&Cycle) -> f64) -> f64 {
 }
 
 /// The share of flows that miss their user's write. The users must write where the replica is,
-/// so that the answer to a write takes no time.
+/// so that the response to a write takes no time.
 fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
     let read_back = flow.steps.last()?;
     let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();

@@ -15,15 +15,15 @@ use super::{Expected, Formula};
 
 const LRU: Formula = Formula {
     expression: "≈ (1 − e^(−λt)) / (1 + λD e^(−λt))",
-    symbols: "for each key and location: λ reads per second, D the duration of a fetch; t such \
+    symbols: "for each key and location: λ reads per second, D the fetch latency; t such \
               that the sum over the keys is the number of entries",
     source: "H. Che, Y. Tung, Z. Wang, Hierarchical Web caching systems, IEEE JSAC 20(7), 2002; \
-             with the fetches added",
+             extended with fetch latency",
 };
 const FIFO: Formula = Formula {
     expression: "≈ λt / (1 + λ(D + t))",
     source: "V. Martina, M. Garetto, E. Leonardi, A unified approach to the performance analysis \
-             of caching systems, INFOCOM 2014; with the fetches added",
+             of caching systems, INFOCOM 2014; extended with fetch latency",
     ..LRU
 };
 /// In smaller caches, t varies too much.

@@ -18,7 +18,7 @@ use super::{Expected, Formula, NANOS_PER_SECOND};
 
 const FRESH: Formula = Formula {
     expression: "1 − E[e^(−wRc)] E[e^(−w Σ r)]",
-    symbols: "1 minus the probability that all R copies which answer a read lack the write; 1/w is \
+    symbols: "1 minus the probability that all R copies serving a read lack the write; 1/w is \
               the mean time until a copy receives a write, c the time until W of the other N − R \
               copies confirm it, r the times from then until the read reaches the R copies, E the \
               mean",
@@ -28,7 +28,7 @@ const FRESH: Formula = Formula {
 const VISIBLE: Formula = Formula {
     expression: "ln(s / (1 − p)) / (wR)",
     symbols: "the time after a commit until a share p of the reads is fresh; s is the share of \
-              stale reads at the commit, R the number of copies that answer a read, 1/w the mean \
+              stale reads at the commit, R the number of copies serving a read, 1/w the mean \
               time until a copy receives a write",
     ..FRESH
 };
@@ -168,14 +168,14 @@ impl Quorums {
     /// The probability that R copies which lack a write at the start of a read still lack it when
     /// the read reaches them: E[exp(−w Σ r)] over the times r until it reaches the R fastest.
     ///
-    /// With G(t) = E[exp(−w r); answered by t] for one copy and F(t) the probability of an answer
+    /// With G(t) = E[exp(−w r); answered by t] for one copy and F(t) the probability of a response
     /// by t, it is C(N, R) ∫ (1 − F)^(N − R) d(G^R).
     fn missed_until_read(&self) -> f64 {
         let QuorumSizes { n, r, .. } = self.sizes;
         let out = 1.0 / self.read.request;
         let back = 1.0 / self.read.response;
 
-        // The answer arrives after r + s. With x = w + out,
+        // The response arrives after r + s. With x = w + out,
         // G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r − back s) ds dr.
         let mut x = self.write_arrival_rate() + out;
         if nearly_equal(x, back) {

@@ -37,7 +37,7 @@ test("sixty links make one picture", async (t) => {
   assert.equal(await page.evaluate(hasInkAt, 29.5 / 63), true);
   assert.equal(await page.evaluate(hasInkAt, 31.5 / 63), false);
   await game.first("#truth").click();
-  await game.assertSays("Dotted: the truth.");
+  await game.assertSays("Dotted: the answer.");
 
   // The drawings survive a scene change and a reload.
   await page.keyboard.press("PageDown");

@@ -83,7 +83,7 @@ fn it_runs_on_other_systems() {
     }
 }
 
-/// Workers KV refuses a second write of a key within a second.
+/// Workers KV rejects a second write of a key within a second.
 #[test]
 #[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {
@@ -113,7 +113,7 @@ fn it_needs_one_system() {
         .exits(2)
         .stderr_eq(str![[r#"
 error: a new scenario starts on one system
-  = help: name one, and compare them later: edgelag run my.toml --on etcd,consul
+  = help: pick one and compare them later: edgelag run my.toml --on etcd,consul
 
 "#]]);
 }

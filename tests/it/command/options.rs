@@ -50,7 +50,7 @@ error: 2 keys end with `ttl`
 1 | ttl=30s
   | ^^^
   |
-  = help: write one of them: namespace.kv.cache.edge.ttl, namespace.kv.cache.upper.ttl
+  = help: use one of them: namespace.kv.cache.edge.ttl, namespace.kv.cache.upper.ttl
 
 "#]]);
 }

@@ -67,7 +67,7 @@ fn a_rerun_replaces_what_the_last_one_left() {
     assert_eq!(assert_complete(&folder, "out")["seed"], 8);
 }
 
-/// A folder with other files is refused unless forced. Even then only edgelag's own files
+/// A folder with other files is rejected unless forced. Even then only edgelag's own files
 /// are replaced.
 #[test]
 fn a_foreign_folder_is_left_alone() {
@@ -80,8 +80,8 @@ fn a_foreign_folder_is_left_alone() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: mine contains files that are not results of edgelag
-  = help: choose another folder with --out, or replace files of the same names there with --force
+error: mine contains files that are not edgelag results
+  = help: choose another folder with --out, or overwrite conflicting files with --force
 
 "#]]);
 
@@ -122,7 +122,7 @@ fn long_run(folder: &Folder) -> Edgelag {
     folder.edgelag("run small.toml -o out --threads 2 --trials 4000 --set duration=2000s")
 }
 
-/// A second run into the same folder is refused and does not affect the first.
+/// A second run into the same folder is rejected and does not affect the first.
 #[test]
 fn two_runs_do_not_share_a_folder() {
     let folder = Folder::with_small();

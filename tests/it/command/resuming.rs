@@ -69,7 +69,7 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
         .run()
         .exits(0)
         .stderr();
-    assert!(short.contains("an interrupted run has left"), "{short}");
+    assert!(short.contains("an interrupted run left"), "{short}");
     assert!(short.contains("--duration 1000s"), "{short}");
 
     let resumed = interrupted(long, "-INT", RESUME).exits(130).stderr();

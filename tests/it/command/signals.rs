@@ -107,8 +107,8 @@ fn a_run_ends_with_the_parent_that_asks_for_it() {
     }
 }
 
-/// Starts a run, and waits until it prints its answer. That is longer than a pipe holds, so the run
-/// cannot end before somebody reads it.
+/// Starts a run, and waits until it prints its summary. That is longer than a pipe holds, so the
+/// run cannot end before somebody reads it.
 fn blocked_while_printing(folder: &Folder) -> Child {
     let mut run = folder
         .edgelag("run small.toml -o out --format json --vary seed=1,2,3,4")

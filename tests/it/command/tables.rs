@@ -120,7 +120,7 @@ fn the_manifest_names_the_execution() {
     assert_eq!(general["execution"], "general");
 }
 
-/// Eight cities. The most popular key is written about 200 times a second, and every write is
+/// Eight locations. The most popular key is written about 200 times a second, and every write is
 /// sampled for the ten seconds in which caches serve older versions. This takes a second or two;
 /// checking all of these writes at every fill and replica would take minutes.
 #[test]

@@ -141,7 +141,7 @@ error: `seed` cannot differ between the cases of a comparison
    |
    = help: set it at the top level of the scenario
 
-error: the name of this variant differs from `a` only in upper and lower case
+error: this variant name differs from `a` only in capitalization
   --> s.toml:21:10
    |
 21 | [variant.A]
@@ -159,7 +159,7 @@ error: the variant `d` must be a table
 24 | d = 4
    |     ^
    |
-   = help: write the changes of each variant in its table: [variant.NAME] ttl = "30s"
+   = help: put each variant's changes in its own table: [variant.NAME] ttl = "30s"
 
 "#]],
     );

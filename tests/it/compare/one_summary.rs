@@ -51,7 +51,7 @@ fn system(context: &Context) -> Part {
     set("namespace.kv", namespace)
 }
 
-/// The answer of a comparison in all forms. Returns whether anything differs.
+/// The summary of a comparison in all forms. Returns whether anything differs.
 #[track_caller]
 fn assert_one_summary(sample: &Sample) -> bool {
     let folder = Folder::empty().file("case.toml", sample.text());

@@ -1,4 +1,4 @@
-//! Error messages for invalid flows. Each mistake gets one error, however many steps it concerns.
+//! Error messages for invalid flows. Each problem gets one error, however many steps it concerns.
 
 use indoc::{formatdoc, indoc};
 
@@ -81,8 +81,8 @@ fn requirements_without_effect() {
 }
 
 /// By hand: waits of 1, 2, 4, 8, 16, 20 and 20 s make 71 s. A flow with one read, and then 100 keys
-/// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client, it
-/// sends (1 + 10 × 41) × 31.
+/// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client,
+/// it sends (1 + 10 × 41) × 31.
 #[test]
 fn flows_without_bounds() {
     errors_with(&[

@@ -1,4 +1,4 @@
-//! Hostile inputs. Each must be refused quickly, with exit code 2 and a helpful message.
+//! Hostile inputs. Each must be rejected quickly, with exit code 2 and a helpful message.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -9,7 +9,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 use super::{refused, small};
 use crate::edgelag::{Folder, Ran};
 
-/// An edit of the small scenario that must be refused: its name, and the texts to replace.
+/// An edit of the small scenario that must be rejected: its name, and the texts to replace.
 type Bad = (&'static str, &'static [(&'static str, &'static str)]);
 
 const BAD: &[Bad] = &[
@@ -435,7 +435,7 @@ fn refused_quickly(text: String) -> Ran {
     folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
 }
 
-/// Inputs that aim to exhaust time or memory are refused within seconds.
+/// Inputs that aim to exhaust time or memory are rejected within seconds.
 #[test]
 #[ignore = "slow"]
 fn hostile_sizes_are_refused_quickly() {
@@ -465,7 +465,7 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
     assert!(bytes < 100_000, "{bytes} bytes of messages");
 }
 
-/// The number of points is refused before any allocation.
+/// The number of points is rejected before any allocation.
 #[test]
 fn a_sweep_of_a_million_points_is_refused() {
     let hundred: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
@@ -488,7 +488,7 @@ error: the run has 1000000 cases; the limit is 1000
 "#]]);
 }
 
-/// More location names than the limit are refused.
+/// More location names than the limit are rejected.
 #[test]
 fn too_many_locations_are_refused() {
     let own: String = (0..5_001).map(|i| format!("l{i} = {{}}\n")).collect();
@@ -517,7 +517,7 @@ error: 5001 locations exceed the limit of 2000
 "#]]);
 }
 
-/// Probes and legs are numbered with sixteen bits, so more are refused.
+/// Probes and legs are numbered with sixteen bits, so more are rejected.
 #[test]
 fn too_many_delays_and_links_are_refused() {
     let delays: Vec<String> = (1..=1_001).map(|i| format!("\"{i}ms\"")).collect();

@@ -213,7 +213,7 @@ fn isolated_writes_under_hedged_reads() {
     assert_text(
         &error,
         str![[r#"
-error: isolated writes need reads directly from replicas, but this namespace has caches
+error: isolated writes need direct reads from replicas, but this namespace has caches
   --> s.toml:13:30
    |
 13 | visibility.isolated_writes = 10

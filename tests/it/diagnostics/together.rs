@@ -126,7 +126,7 @@ error: the value is missing
 1 | trials=
   |        ^
   |
-  = help: for an empty string, write ""
+  = help: for an empty string, use ""
 
 "#]]);
 }
@@ -169,7 +169,7 @@ error: wildcards are not supported in keys
 1 | namespace.kv.cache.*.ttl=30s
   |                    ^
   |
-  = help: write each key; to change several keys together, set them in a variant: [variant.NAME]
+  = help: list each key; to change several keys together, set them in a variant: [variant.NAME]
 
 "#]],
     );

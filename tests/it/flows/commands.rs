@@ -22,7 +22,7 @@ fn varied_steps_have_short_names() {
     assert!(resolved.contains("# s.toml, line 23; --set"), "{resolved}");
 }
 
-/// Two retries are the faster choice only because the slow flows break.
+/// Two retries are the faster choice only because the slow flows fail.
 #[test]
 fn the_search_and_the_files_have_flows() {
     let text = formatdoc! {"
@@ -81,12 +81,12 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
 
     let text = why("-o flow").exits(0).stdout();
     assert!(
-        text.starts_with("1. A typical broken flow of visitors"),
+        text.starts_with("1. A typical failed flow of visitors"),
         "{text}"
     );
     assert_says(&text, &["\nFixes\n", "keep old versions for"]);
     for name in ["flow/why-1.svg", "flow/report.html"] {
-        assert_says(&folder.text(name), &["Broken because"]);
+        assert_says(&folder.text(name), &["Failed because"]);
     }
     assert_says(&folder.text("flow/why.csv"), &["assets,too_new,1,heading"]);
 
@@ -105,7 +105,7 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     let text = why("-o kept --set client.visitors.steps.2.keep=1h")
         .exits(0)
         .stdout();
-    assert!(text.starts_with("No flow broke in trial 0: "), "{text}");
+    assert!(text.starts_with("No flow failed in trial 0: "), "{text}");
     assert_says(&text, &["1. The most overdue"]);
 
     let error = why("-o none --client visitor").exits(2).stderr();
@@ -134,6 +134,6 @@ fn the_page_of_a_run_shows_a_failed_flow() {
     folder.edgelag("run d.toml -q -o out").run().exits(0);
     assert_says(
         &folder.text("out/report.html"),
-        &["One typical &quot;visitors&quot; flow that breaks"],
+        &["One typical failed &quot;visitors&quot; flow"],
     );
 }

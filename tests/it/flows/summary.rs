@@ -64,7 +64,7 @@ fn untested_flows_have_not_passed() {
     }
 }
 
-/// Each flow is one write and three reads, of which none begins in another city.
+/// Each flow is one write and three reads, of which none begins in another location.
 #[test]
 fn steps_are_operations_but_no_further_users() {
     let scenario = SIGNUP.replace(r#"at = "FRA", after"#, r#"keys = 3, at = "FRA", after"#);
@@ -78,7 +78,7 @@ fn steps_are_operations_but_no_further_users() {
 }
 
 /// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1% of all flows meet more than
-/// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and breaks all flows meanwhile.
+/// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and makes all flows fail meanwhile.
 const LOG: &str = r#"
 require = ["flow_failures < 0.1%"]
 trials = 5
@@ -150,7 +150,7 @@ fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
     );
 }
 
-/// Pages never expire, so flows break from 50 h on. That time passes before the measurement.
+/// Pages never expire, so flows fail from 50 h on. That time passes before the measurement.
 #[test]
 #[ignore = "slow"]
 fn a_short_run_sees_what_breaks_after_keep() {

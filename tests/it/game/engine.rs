@@ -24,7 +24,8 @@ fn rows(csv_text: &str) -> Vec<Row> {
     reader.deserialize().map(Result::unwrap).collect()
 }
 
-/// When each city reads, in milliseconds since the change, starting with its first fetch of the cat.
+/// When each city reads, in milliseconds since the change, starting with its first fetch of the
+/// cat.
 pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
     let folder = Folder::empty();
     let command = folder.edgelag("history export").arg(root().join(CITIES));
@@ -47,7 +48,7 @@ pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
     times
 }
 
-/// The two figures of a store on the last chart.
+/// The two metrics of a store on the last chart.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct Cost {
     /// The mean latency of reads.

@@ -1,4 +1,4 @@
-//! Cards of presets: published figures next to those of edgelag.
+//! Cards of presets: published values next to those of edgelag.
 
 use edgelag_scenario::preset_named;
 use edgelag_test_support::repository::root;
@@ -50,7 +50,7 @@ fn note_of_first_row(lines: &[&str]) -> String {
     note
 }
 
-/// On the published cards, each figure that deviates by more than 20% has a note with a reason,
+/// On the published cards, each value that deviates by more than 20% has a note with a reason,
 /// after the semicolon.
 #[test]
 fn each_large_deviation_has_a_reason() {

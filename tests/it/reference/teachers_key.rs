@@ -7,8 +7,8 @@ use super::pages::head;
 pub(super) fn page() -> String {
     let mut page = head(
         "Teacher's key",
-        "The answers to the [lessons](../how-to/lessons.md), with common mistakes and ideas for \
-         the discussion.",
+        "The answers to the [lessons](../how-to/lessons.md), with common mistakes and discussion \
+         ideas.",
     );
     for (number, lesson) in (1..).zip(lessons()) {
         page += &section(number, lesson);
@@ -26,17 +26,17 @@ fn section(number: usize, lesson: &Lesson) -> String {
         "\n## {number}. {title}\n\n\
          {minutes} minutes.\n\n\
          **Question:** {question}\n\n\
-         **Answer:** {summary}\n\n\
+         **Answer:** {answer}\n\n\
          **Common wrong answers:**\n\n{mistakes}\n\
          {moments}\
-         **A solution of the task:**\n\n{solution}\n\
+         **Sample solution:**\n\n{solution}\n\
          **Guarantee:** {guarantee}\n\n\
-         **For the discussion:** {discussion}\n",
+         **Discussion:** {discussion}\n",
         title = lesson.title,
         minutes = lesson.minutes,
         guarantee = lesson.guarantee.trim(),
         question = lesson.question.trim(),
-        summary = summary(lesson),
+        answer = answer(lesson),
         mistakes = mistakes(&lesson.prediction),
         solution = solution(lesson),
         discussion = lesson.teacher.trim(),
@@ -44,7 +44,7 @@ fn section(number: usize, lesson: &Lesson) -> String {
 }
 
 /// The right option if there are any, and the result.
-fn summary(lesson: &Lesson) -> String {
+fn answer(lesson: &Lesson) -> String {
     let result = &lesson.result;
     let sentence = format!("{} {}", result.text(), result.label);
     let Prediction::Choice(options) = &lesson.prediction else {
@@ -58,8 +58,8 @@ fn summary(lesson: &Lesson) -> String {
     }
 }
 
-fn wrong_answer(summary: &str, reason: &str) -> String {
-    format!("- *{summary}*: {}\n", reason.trim().replace('\n', " "))
+fn wrong_answer(answer: &str, reason: &str) -> String {
+    format!("- *{answer}*: {}\n", reason.trim().replace('\n', " "))
 }
 
 fn mistakes(prediction: &Prediction) -> String {

@@ -179,7 +179,8 @@ fn a_timeline_has_failed_reads_and_failed_writes_apart() {
     }
 }
 
-/// By hand: no old value lasts an hour, but only the store in the users' own city answers in 50 ms.
+/// By hand: no old value lasts an hour, but only the store in the users' own location answers in 50
+/// ms.
 #[test]
 fn a_trade_off_shows_the_threshold_that_rejects_cases() {
     let further = indoc! {"

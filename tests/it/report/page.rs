@@ -1,4 +1,4 @@
-//! The report page: generated from `run.json`, with the answer of the terminal, and
+//! The report page: generated from `run.json`, with the terminal's summary, and
 //! without external resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -100,7 +100,7 @@ fn two_settings_have_a_fold_with_all_cases() {
     let page = folder.text("out/report.html");
 
     assert!(!words(&page).contains("-v "));
-    let fold = between(&page, r#"id="all-figures""#, "</table>")[0];
+    let fold = between(&page, r#"id="all-metrics""#, "</table>")[0];
     assert_eq!(fold.matches(r#"scope="row""#).count(), 4 * 3);
 }
 
@@ -343,7 +343,7 @@ fn folders_without_results_are_refused() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: nowhere is not a results folder of edgelag: it is not a folder
+error: nowhere is not an edgelag results folder: it is not a folder
   = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);

@@ -134,7 +134,7 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
         let folder = Folder::empty().file("s.toml", format!("{CACHED}{site}"));
         folder.edgelag("run s.toml -o out").run().exits(0);
         let page = page::words(&folder.text("out/report.html"));
-        let subtitle = "One typical stale read, to scale, without the load of other keys";
+        let subtitle = "One typical stale read, to scale, without load from other keys";
         assert!(page.contains(subtitle), "{page}");
     }
 }

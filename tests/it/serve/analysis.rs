@@ -61,7 +61,7 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
         "{changes}"
     );
     assert!(
-        advice.contains("Durable Object") && advice.contains("no less than 30 s"),
+        advice.contains("Durable Object") && advice.contains("service minimum is 30 s"),
         "{advice}"
     );
 }

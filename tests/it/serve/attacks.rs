@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use super::server::Server;
 use crate::edgelag::Folder;
 
-/// Sends a request with exactly these headers. Returns the whole answer.
+/// Sends a request with exactly these headers. Returns the whole response.
 fn send(address: &str, request: &str, headers: &str) -> String {
     let mut stream = TcpStream::connect(address.trim_start_matches("http://")).unwrap();
     write!(

@@ -22,7 +22,7 @@ fn listed_at(server: &Server, location: &str) -> usize {
     list["keys"].as_array().unwrap().len()
 }
 
-/// Requests and answers as recorded from workerd.
+/// Requests and responses as recorded from workerd.
 #[test]
 fn a_value_has_metadata_and_expires() {
     let server = Server::start(MANUAL);

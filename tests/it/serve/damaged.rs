@@ -60,9 +60,10 @@ const VALUES: [&str; 14] = [
 ];
 const LOCATIONS: [&str; 3] = ["FRA", "NRT", "Sydney"];
 
-/// How long to wait for an answer that must come.
+/// How long to wait for a response that must come.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// How long to wait for other answers. The server waits for the rest of a request that was cut off.
+/// How long to wait for other responses. The server waits for the rest of a request that was cut
+/// off.
 const SHORT_WAIT: Duration = Duration::from_millis(200);
 
 #[test]
@@ -84,10 +85,10 @@ fn no_request_causes_an_internal_error_or_ends_the_session() {
     });
 }
 
-/// As much of the answer as arrives in time; empty if there is none.
+/// As much of the response as arrives in time; empty if there is none.
 fn send(address: &str, request: &[u8], timeout: Duration) -> String {
     let mut response = Vec::new();
-    // The caller judges a failure by the missing answer.
+    // The caller detects a failure from the missing response.
     let _ = exchange(address, request, timeout, &mut response);
     String::from_utf8_lossy(&response).into_owned()
 }

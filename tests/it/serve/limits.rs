@@ -14,7 +14,7 @@ fn connect(server: &Server) -> TcpStream {
     TcpStream::connect(server.address.strip_prefix("http://").unwrap()).unwrap()
 }
 
-/// Eight clients at a time, each with its own keys: each answer belongs to its request.
+/// Eight clients at a time, each with its own keys: each response belongs to its request.
 #[test]
 #[ignore = "slow"]
 fn concurrent_requests_get_their_own_answers() {
@@ -102,7 +102,7 @@ fn endless_heads_are_rejected() {
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }
 
-/// Mistakes in arguments and scenarios that cannot be served.
+/// Errors in arguments and scenarios that cannot be served.
 #[test]
 fn what_cannot_be_served_is_explained() {
     let folder = Folder::with_small();
@@ -129,7 +129,7 @@ error: `serve` needs a single system, but the scenario has 2 cases
 "#]]);
 }
 
-/// Simulated clients of a session only read single keys. So flows are refused, and what follows a
+/// Simulated clients of a session only read single keys. So flows are rejected, and what follows a
 /// write is left out with the writes.
 #[test]
 fn flows_are_no_background_traffic() {

@@ -1,4 +1,4 @@
-//! The replay of a session, which explains its stale reads, gives the same answers.
+//! The replay of a session, which explains its stale reads, gives the same responses.
 
 use indoc::indoc;
 use serde_json::Value;

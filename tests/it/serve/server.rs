@@ -135,7 +135,7 @@ impl Server {
     }
 }
 
-/// The body of an answer as JSON; `null` if it is something else.
+/// The body of a response as JSON; `null` if it is something else.
 pub(crate) fn json(response: &Response) -> Value {
     serde_json::from_slice(response.as_bytes()).unwrap_or_default()
 }

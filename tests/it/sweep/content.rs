@@ -144,7 +144,7 @@ fn trials_with_another_matrix_are_not_reused() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: shard/trials.edgelag contains 2 trials of another scenario, seed or settings
+error: shard/trials.edgelag contains 2 trials from a different scenario, seed or settings
   = note: they were written by `edgelag run s.toml --trials 2`
   = note: this command is `edgelag run s.toml --trials 2`
   = help: rerun the first command to resume it

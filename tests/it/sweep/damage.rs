@@ -143,7 +143,7 @@ fn trials_of_another_scenario_are_refused() {
         .run()
         .exits(2)
         .stderr_like(str![[r#"
-error: results/s/trials.edgelag contains [..] trials of shard 1 of 1
+error: results/s/trials.edgelag contains [..] trials from shard 1 of 1
   = note: they were written by `edgelag run s.toml --seed 3 --trials 3`
   = note: this command is `edgelag run s.toml --seed 3 --trials 3`
   = help: rerun the first command to resume it

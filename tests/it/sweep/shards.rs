@@ -162,7 +162,7 @@ error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: results is not a results folder of edgelag: run.json is missing
+error: results is not an edgelag results folder: run.json is missing
   = help: use a folder written by `edgelag run`, by default in results/
 
 "#]]);
@@ -260,7 +260,7 @@ fn automatic_shards_need_the_numbers_of_a_job_array() {
     let folder = Folder::empty().file("s.toml", FOUR);
     let task = |shard: &str| folder.edgelag(&format!("run s.toml --shard {shard}"));
     task("auto/2").run().exits(2).stderr_eq(str![[r#"
-error: invalid value 'auto/2' for '--shard <I/N>': this is no task of a job array: none of HQ_TASK_ID, SLURM_ARRAY_TASK_ID, AWS_BATCH_JOB_ARRAY_INDEX, JOB_COMPLETION_INDEX is set
+error: invalid value 'auto/2' for '--shard <I/N>': not running in a job array: none of HQ_TASK_ID, SLURM_ARRAY_TASK_ID, AWS_BATCH_JOB_ARRAY_INDEX, JOB_COMPLETION_INDEX is set
 
 For more information, try '--help'.
 
@@ -284,7 +284,7 @@ For more information, try '--help'.
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: invalid value 'auto' for '--shard <I/N>': the scheduler does not give the number of tasks; add it, e.g. auto/20
+error: invalid value 'auto' for '--shard <I/N>': the scheduler does not report the task count; add it, e.g. auto/20
 
 For more information, try '--help'.
 

@@ -126,7 +126,7 @@ fn other_widths_are_used() {
     assert!(widest_line(&folder, "run small.toml -v", None) <= 100);
 }
 
-/// A title that changes its own direction and hides a letter. The loader refuses control
+/// A title that changes its own direction and hides a letter. The loader rejects control
 /// characters.
 #[test]
 #[ignore = "slow"]

@@ -1,4 +1,4 @@
-//! Runs with thresholds: answers about what is untested, and searches that can be repeated.
+//! Runs with thresholds: summaries of what is untested, and searches that can be repeated.
 
 use indoc::indoc;
 

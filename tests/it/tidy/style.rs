@@ -2,7 +2,7 @@
 
 use super::{assert_none, code, product_files};
 
-/// The lines of the program that match, with their places.
+/// The lines of the program that match, with their positions.
 fn lines_that(is_wrong: impl Fn(&str) -> bool) -> Vec<String> {
     let mut wrong = Vec::new();
     for (name, text) in product_files("src") {

@@ -111,7 +111,7 @@ fn a_scenario_is_explained_without_a_run() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: results/small contains results of another scenario or of other settings
+error: results/small contains results from a different scenario or settings
   = help: choose another folder with --out, or replace run.json and the report there with --force
 
 "#]]);
@@ -410,7 +410,7 @@ fn invalid_requests_are_reported() {
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: a history needs a total order of the versions of a key, but the replicas of namespace `kv` merge concurrent versions
+error: a history needs totally ordered versions for each key, but the replicas of namespace `kv` merge concurrent versions
   = help: set `conflicts = "arrival"` or a clock for this namespace
 
 "#]]);
@@ -450,12 +450,12 @@ fn trials_without_reads_are_reported() {
         .run()
         .exits(0);
     writes.stdout_eq(str![[r#"
-No reads to explain: no measured read in trial 0 was answered.
+No reads to explain: no measured read in trial 0 succeeded.
 
 "#]]);
 }
 
-/// An unsuitable folder is refused with a solution.
+/// An unsuitable folder is rejected with a suggested fix.
 #[test]
 #[ignore = "slow"]
 fn an_unsuitable_folder_is_refused() {
@@ -497,7 +497,7 @@ error: opening small.toml/x: Not a directory (os error 20)
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
-error: other contains results of another scenario or of other settings
+error: other contains results from a different scenario or settings
   = help: choose another folder with --out, or replace run.json and the report there with --force
 
 "#]]);

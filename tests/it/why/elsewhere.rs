@@ -191,7 +191,7 @@ fn a_redirected_read_is_explained() {
          to FRA, where it arrived at {came}."
     ));
     explanation.says(&format!(
-        "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
+        "The read in SIN began at {begun} and was served by the edge cache in FRA; the response \
          arrived at {back}."
     ));
     explanation.says(&format!("version 1 or newer began at {next}, 4 s after"));
@@ -207,7 +207,7 @@ fn a_redirected_read_is_explained() {
 
 /// The hedged read is sent at r + 200 ms, reaches FRA at r + 250 ms, before f + 11.6 s, and returns
 /// at r + 300 ms. The original read reaches the replica, which has the write, at r + 1.05 s, and
-/// its answer would return at r + 2.1 s.
+/// its response would return at r + 2.1 s.
 #[test]
 #[ignore = "slow"]
 fn a_hedged_read_is_explained() {
@@ -224,21 +224,21 @@ fn a_hedged_read_is_explained() {
 
     let explanation = Explanation::new(&folder, read);
     explanation.says(&format!(
-        "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. It \
-         arrived at {came} and was answered first."
+        "The read had no response by {sent}, so the client in SIN sent a hedged read to FRA. It \
+         arrived at {came} and returned first."
     ));
     explanation.says(&format!(
-        "The read in SIN began at {begun} and was answered by the edge cache in FRA; the answer \
+        "The read in SIN began at {begun} and was served by the edge cache in FRA; the response \
          arrived at {back}."
     ));
     explanation.says("no hedged reads");
-    explanation.shows("Its hedged read to Frankfurt is answered first.");
+    explanation.shows("Its hedged read to Frankfurt returns first.");
     assert_eq!(explanation.json["detours"][0]["why"], "hedged");
 }
 
 /// Additional faults between SIN and FRA from 10 s to 19 s. A link that is slower by 30 ms delays
-/// the answer by 60 ms. A link that loses the request or the answer makes the read fail after the
-/// timeout of 5 s. If clients know that FRA cannot answer, they use GRU, whose cache asks the
+/// the response by 60 ms. A link that loses the request or the response makes the read fail after
+/// the timeout of 5 s. If clients know that FRA cannot answer, they use GRU, whose cache asks the
 /// replica: 100 ms more.
 #[test]
 fn redirected_reads_are_subject_to_link_faults() {

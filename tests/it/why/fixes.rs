@@ -124,7 +124,7 @@ fn number(value: &Value) -> f64 {
     value.as_f64().unwrap()
 }
 
-/// One replica, readers and writers in one city.
+/// One replica, readers and writers in one location.
 struct OneCity<'a> {
     duration: &'a str,
     keys: u32,
@@ -244,7 +244,7 @@ fn a_second_purge_comes_after_the_upper_cache_has_expired() {
     fixes.assert_helps("purge the upper cache too");
 }
 
-/// A primary with backups that lag by 2 s, and users in all three cities.
+/// A primary with backups that lag by 2 s, and users in all three locations.
 fn backups(more: &str) -> String {
     formatdoc! {"
         duration = '60s'
@@ -553,12 +553,12 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
     Fixes::in_folder(&folder, "").assert_helps("keep tombstones");
     let table = folder.text("results/s/why.csv");
     assert!(
-        table.contains("The tombstone of the delete had expired, so c sent the old value back to"),
+        table.contains("The delete's tombstone had expired, so c sent the old value back to"),
         "{table}"
     );
 }
 
-/// The library gives the answer of the command, on any number of threads, and typed errors.
+/// The library returns the same result as the command, on any number of threads, and typed errors.
 #[test]
 fn the_library_tests_fixes_as_the_command_does() {
     use edgelag::{Error, Options, WhyError, WhyQuery};

@@ -85,7 +85,7 @@ fn compared_scenarios_have_their_own_files() {
     assert_eq!(of_results["reads"], of_scenario["reads"]);
 }
 
-/// Of larger files, only path and hash are stored. A changed file is refused.
+/// Of larger files, only path and hash are stored. A changed file is rejected.
 #[test]
 fn large_files_are_found_again() {
     let mut trace = "time,location,key,op\n".to_owned();

@@ -130,10 +130,10 @@ fn the_explanation_matches_the_calculation_by_hand() {
         format!("A client wrote version 1 of key 0 in IAD at {written}."),
         format!(
             "It committed at {written}, when the coordinator in IAD had stored it; the client \
-             received the answer at {written}."
+             received the response at {written}."
         ),
         format!(
-            "The read in SIN began at {stale} and was answered by the edge cache; the answer \
+            "The read in SIN began at {stale} and was served by the edge cache; the response \
              arrived at {stale}."
         ),
         format!(
@@ -242,7 +242,7 @@ fn a_local_cache_is_part_of_the_explanation() {
             instant(first_read + 13 * SECOND)
         ),
         format!(
-            "The read in SIN began at {read} and was answered by a local cache; the answer \
+            "The read in SIN began at {read} and was served by a local cache; the response \
              arrived at {read}."
         ),
         "--set namespace.kv.cache.local.ttl=".to_owned(),

@@ -38,10 +38,10 @@ fn failed_reads_are_explained() {
 
     let said = explained(text, "--at 11.891s");
     for sentence in [
-        "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: no answer came in \
-         time.",
+        "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: the request timed \
+         out.",
         "Fault at that time: FRA down from 9.500 s to 14.500 s.",
-        "The next read of the key in SIN that was answered began at 13.891 s.",
+        "The next successful read of the key in SIN began at 13.891 s.",
     ] {
         assert!(said.contains(sentence), "{sentence}\n{said}");
     }

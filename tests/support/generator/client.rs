@@ -141,7 +141,7 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
     all([arrivals, per_location()])
 }
 
-/// It is optional, because the loader refuses it together with weights.
+/// It is optional, because the loader rejects it together with weights.
 fn per_location() -> Part {
     maybe(100, set("per_location", true))
 }

@@ -101,7 +101,7 @@ impl Context {
         })
     }
 
-    /// The context of a second namespace, which has as many replicas in other places.
+    /// The context of a second namespace, which has as many replicas in other locations.
     pub(super) fn with_other_replicas(&self) -> Context {
         Context {
             replicas: self.cities[..self.replicas.len()].to_vec(),

@@ -100,7 +100,7 @@ pub fn instead(percent: u32, part: Part, usual: Part) -> Part {
     }
 }
 
-/// Optional settings. They are dropped if the loader refuses them, or a failure does not need them.
+/// Optional settings. They are dropped if the loader rejects them, or a failure does not need them.
 pub fn maybe(percent: u32, part: Part) -> Part {
     // The flag is true at first, and shrinks before the settings do. So no time is spent on
     // simplifying what can be dropped.

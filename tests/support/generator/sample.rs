@@ -20,7 +20,7 @@ use crate::lab::all_rows;
 
 const SCENARIO_FILE: &str = "case.toml";
 
-/// Why the loader refuses a scenario.
+/// Why the loader rejects a scenario.
 pub(super) struct Refusal {
     pub(super) message: String,
     /// The keys of the settings and tables that the errors point to.
@@ -45,7 +45,7 @@ impl Sample {
         }
     }
 
-    /// Drops the optional settings that the loader refuses. So the generator does not repeat the
+    /// Drops the optional settings that the loader rejects. So the generator does not repeat the
     /// loader's rules about which settings fit together.
     pub(super) fn repaired(mut self) -> Result<Sample, Refusal> {
         loop {
@@ -128,8 +128,9 @@ impl Sample {
 fn settles_slowly(case: &Case) -> bool {
     const MAX_DURATIONS: u64 = 5;
 
-    let mut leads = case.namespaces.iter().map(|it| Time::ZERO.since(it.begins));
-    leads.any(|lead| lead.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
+    let mut settling_times = case.namespaces.iter().map(|it| Time::ZERO.since(it.begins));
+    settling_times
+        .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
 }
 
 /// The key, or the start of a key, in the last line of a text.
@@ -225,7 +226,8 @@ impl Sample {
 
 /// Variations. `fields` are written as in an inline table: `seed = 1, trials = 2`.
 impl Sample {
-    /// The same with the smallest weighted sample; `None` if that is refused, or would save little.
+    /// The same with the smallest weighted sample; `None` if that is rejected, or would save
+    /// little.
     pub fn sampled(&self) -> Option<Sample> {
         let sampled = self.with("sample = 1000");
         (sampled.is_valid() && sampled.case().sample.is_some()).then_some(sampled)

@@ -9,7 +9,7 @@ struct Setting {
     /// Empty for a value that has no key yet.
     key: String,
     value: Value,
-    /// No property depends on it, so it may be dropped if the loader refuses it.
+    /// No property depends on it, so it may be dropped if the loader rejects it.
     is_optional: bool,
 }
 

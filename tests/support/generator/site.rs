@@ -18,7 +18,7 @@ pub(super) fn sites(context: &Context) -> Part {
     let caches = site(context, edges, ["hit", "fill"]);
     all([
         set("site.replicas", stores),
-        // Without caches, the loader may refuse it.
+        // Without caches, the loader may reject it.
         maybe(100, set("site.edges", caches)),
     ])
 }

@@ -8,13 +8,12 @@ export interface Options {
   /** The namespace of `paris`, `tokyo` and `at`. Default: `kv`. */
   namespace?: string;
   /**
-   * Use this session, and do not end it. Bindings in `wrangler.toml` use the session `""`. Default:
+   * Use this session, and leave it open. Bindings in `wrangler.toml` use the session `""`. Default:
    * a new one.
    */
   session?: string;
   /**
-   * In `test.concurrent`, pass this function of the test's context, so that the store knows its
-   * test.
+   * In `test.concurrent`, pass this hook from the test context to tie the store to its test.
    */
   onTestFinished?: TestContext["onTestFinished"];
   /**
@@ -23,7 +22,7 @@ export interface Options {
    */
   scenario?: string;
   /**
-   * Further arguments of `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like
+   * Extra arguments for `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like
    * `scenario`.
    */
   args?: string[];
@@ -32,7 +31,7 @@ export interface Options {
 /** An operation in the log. Only a successful get has `found`, `newest` and `stale`. */
 export interface Operation {
   id: number;
-  /** Its start in seconds of simulated time. */
+  /** The start time, in simulated seconds. */
   at: number;
   operation: "get" | "put" | "delete";
   /** An airport code, such as `NRT`. */
@@ -55,9 +54,9 @@ export interface Store {
   paris: Namespace;
   /** The same namespace in Tokyo. */
   tokyo: Namespace;
-  /** A namespace in a city, given by name or airport code. Each namespace has its own keys. */
-  at(city: string, namespace?: string): Namespace;
-  /** Moves the clock of this store forward, without waiting. A store ends after one day. */
+  /** A namespace at a location (city name or airport code). Each namespace has its own keys. */
+  at(location: string, namespace?: string): Namespace;
+  /** Advances the store's clock instantly. A store closes after one simulated day. */
   advance(seconds: number): Promise<void>;
   /** Explains the last stale get, with advice, or says that there was none. */
   why(): Promise<string>;
@@ -65,12 +64,12 @@ export interface Store {
   log(): Promise<Operation[]>;
   /** Removes all values, empties the caches and the log, and sets the clock to 0. */
   reset(): Promise<void>;
-  /** Ends the store. Later operations fail. */
+  /** Closes the store. Later operations fail. */
   close(): Promise<void>;
 }
 
 /**
- * An empty store with its own clock. Inside a test, it ends with the test, and adds the explanation
- * of its last stale read to a failure.
+ * Creates an empty store with its own clock. Inside a test, it closes when the test ends. If the
+ * test fails, it adds an explanation of the last stale read.
  */
 export function staleKV(options?: Options): Promise<Store>;

@@ -48,4 +48,4 @@ async function suite(sessions) {
 
 const variant = process.argv[2];
 if (variant === "kv") await suite(binding("SESSIONS"));
-if (variant === "mended") await suite(Object.assign(new Map(), { put: Map.prototype.set }));
+if (variant === "fixed") await suite(Object.assign(new Map(), { put: Map.prototype.set }));

@@ -53,14 +53,14 @@ test("the session that outlives its sign-out is found, shrunk, drawn and repeate
   assert.equal(withoutToken(repeated), withoutToken(found));
 });
 
-test("the mended application passes, although it gets stale values", async () => {
-  const { code, out } = await edgelagTest("--schedules", "3", ...suite("mended"));
+test("the fixed application passes, although it gets stale values", async () => {
+  const { code, out } = await edgelagTest("--schedules", "3", ...suite("fixed"));
   assert.equal(code, 0);
   assert.match(out, /passed on 3 schedules with [1-9]\d* stale reads/);
 });
 
 test("the time limit ends the search after a schedule", async () => {
-  const { out } = await edgelagTest("--time-limit", "0s", ...suite("mended"));
+  const { out } = await edgelagTest("--time-limit", "0s", ...suite("fixed"));
   assert.match(out, /passed on 1 schedule /);
 });
 

@@ -1,12 +1,11 @@
-"""Simulate how stale and how slow the reads of a geo-distributed key-value store are.
+"""Simulate latency and stale reads in geo-replicated key-value stores.
 
     import edgelag, pandas
     results = edgelag.run("scenarios/quickstart.toml", set={"trials": 20})
-    print(results.answer)
+    print(results.headline)
     summary = pandas.DataFrame(results.summary)
 
-`run` calls the program `edgelag`, which is part of this package, and reads the files that it
-writes.
+`run` calls the bundled `edgelag` binary and reads its output files.
 """
 
 from ._commands import run

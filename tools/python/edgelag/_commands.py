@@ -44,36 +44,35 @@ def run(
     Args:
         scenarios: Files, or "preset:NAME". Several scenarios are compared.
         on: Runs the workload on these presets or files: `["workers-kv", "etcd"]`.
-        regions: Puts the replicas of every system in these places: `["FRA", "IAD"]`.
+        regions: Puts every system's replicas in these locations: `["FRA", "IAD"]`.
         vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
             key becomes a column of the tables, under its full path, with numbers in seconds, bytes
             or 1/s.
         require: Thresholds, such as `["staleness.max < 5s"]`. They add to those of the scenario.
         minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
             setting, such as "servers", whose lowest passing value is then in `solved`.
-        maximize: The same for the highest value, such as that of "hit_ratio" or "ttl".
-        show: The metrics that the summary leads with, such as `["stale_rate", "cost"]`.
-        set: Changes by key: `{"trials": 20, "ttl": "30s"}`. The end of a key is enough if only one
-            key has it. Quantities are texts with a unit, durations also `timedelta`. A dict
+        maximize: Like `minimize`, but for the highest value, such as "hit_ratio" or "ttl".
+        show: The metrics to show first in the summary, such as `["stale_rate", "cost"]`.
+        set: Overrides by key: `{"trials": 20, "ttl": "30s"}`. A key can be shortened to any unique
+            suffix. Quantities are strings with a unit; durations also accept `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.
         effort: Multiplies the budget, which is about 20 CPU seconds per case.
         each_trial: Adds the table `trials`, with the value of each metric in each trial.
-        out: The folder for the files of the results. By default they are only in memory. Finished
-            trials are saved there: after an interruption, the same call resumes.
-        threads: By default the number of cores; with an executor, those of each task, by default 1.
+        out: The output folder. By default, results are kept only in memory. Finished
+            trials are saved in `out`: after an interruption, the same call resumes.
+        threads: Defaults to the number of cores. With an executor, threads per task (default 1).
             Results do not depend on it.
         progress: Whether to show the progress in a notebook or on a terminal.
-        options: Further options of the command line, such as `["--skip-bad-rows"]`.
+        options: Extra command-line flags, such as `["--skip-bad-rows"]`.
         executor: Runs the trials: any `concurrent.futures.Executor`, a Dask client, a
-            `RayExecutor`, or an executor of submitit. Its workers need the same version of this
+            `RayExecutor`, or a submitit executor. Its workers need the same version of this
             package. The results do not depend on it.
-        tasks: The greatest number of tasks into which a round of trials is divided. Choose a few
-            per worker.
-        timeout: After this many seconds without any answer, unfinished tasks are submitted again,
-            and the first answer counts. By default, only tasks that fail are submitted again.
+        tasks: The maximum number of tasks per round of trials. Use a few per worker.
+        timeout: After this many seconds without a response, unfinished tasks are submitted again,
+            and the first response wins. By default, only failed tasks are retried.
 
     Raises:
-        InputError: The scenario or an argument is wrong.
+        InputError: The scenario or an argument is invalid.
         Error: A file cannot be read or written, the program was stopped, or a task has failed five
             times.
     """

@@ -8,12 +8,12 @@ SYSTEM_ERROR = 4
 class Error(Exception):
     """A command has failed.
 
-    The message is that of the program. A threshold that fails is a result, not an error.
+    The message comes from the CLI. A failed threshold is a result, not an error.
     """
 
 
 class InputError(Error, ValueError):
-    """The scenario or an argument is wrong, or the run exceeds a limit of the scenario."""
+    """The scenario or an argument is invalid, or the run exceeds a scenario limit."""
 
 
 class ScenarioWarning(UserWarning):

@@ -9,10 +9,9 @@ from ._errors import Error
 
 
 def program() -> str:
-    """The path of the program.
+    """The path to the `edgelag` binary.
 
-    It is EDGELAG_PROGRAM, or else the program that was installed with this module, or else the
-    first on PATH.
+    Checks EDGELAG_PROGRAM, then the binary installed with this module, then PATH.
     """
     path = os.environ.get("EDGELAG_PROGRAM") or _installed() or shutil.which("edgelag")
     if path is None:

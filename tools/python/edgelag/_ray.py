@@ -8,7 +8,7 @@ from typing import Any
 class RayExecutor:
     """Submits tasks to the cluster of `ray.init`.
 
-    The options are those of Ray's tasks, such as `num_cpus=4`.
+    Accepts Ray task options, such as `num_cpus=4`.
     """
 
     def __init__(self, **options: Any) -> None:

@@ -21,7 +21,7 @@ HINTS = {
 
 @dataclass(frozen=True)
 class Picture:
-    """A chart. Notebooks show it."""
+    """A chart that renders inline in notebooks."""
 
     name: str
     svg: str = field(repr=False)
@@ -34,9 +34,9 @@ class Picture:
 
 
 class Results:
-    """The content of a results folder, in memory: later runs into the same folder do not change it.
+    """An in-memory snapshot of a results folder, unaffected by later runs.
 
-    Each CSV file is an attribute that gives a `Table`: `summary`, `thresholds`, `trials`,
+    Each CSV file is exposed as a `Table` attribute: `summary`, `thresholds`, `trials`,
     `latency` and the others in `tables`. Each table with cases has a column for each varied key.
     """
 
@@ -50,8 +50,8 @@ class Results:
         self._tables: dict[str, Table] = {}
 
     @property
-    def answer(self) -> str:
-        """The lines of the summary: the verdict, the worst harm and the main findings."""
+    def headline(self) -> str:
+        """The lines of the summary: the verdict, the worst impact and the main findings."""
         return "\n".join(printable(line) for line in self._stored_summary().get("lines", []))
 
     @property
@@ -61,7 +61,7 @@ class Results:
 
     @property
     def chosen(self) -> list[str]:
-        """The cases that the answer recommends: none, one, or several that tie."""
+        """The recommended cases: none, one, or several that tie."""
         return list(self.manifest.get("chosen", []))
 
     @property
@@ -136,7 +136,7 @@ class Results:
         return dict(self.manifest.get("summary", {}))
 
     def _overview_rows(self) -> list[list[str]]:
-        """The first table of the answer, with its headings as the first row."""
+        """The first table of the summary, with its headings as the first row."""
         tables = self._stored_summary().get("tables")
         if not tables:
             return []
@@ -155,14 +155,14 @@ class Results:
 
     def __repr__(self) -> str:
         parts = [
-            self.answer,
+            self.headline,
             as_text(self._overview_rows()),
             printable(f"Tables: {', '.join(self.tables)}"),
         ]
         return "\n\n".join(part for part in parts if part)
 
     def _repr_html_(self) -> str:
-        parts = [f"<p>{html.escape(line)}</p>" for line in self.answer.splitlines()]
+        parts = [f"<p>{html.escape(line)}</p>" for line in self.headline.splitlines()]
         if rows := self._overview_rows():
             parts.append(as_html(rows))
         parts.extend(picture._repr_html_() for picture in self.pictures.values())

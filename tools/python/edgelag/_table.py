@@ -25,9 +25,9 @@ CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
 class Table(dict[str, list[Any]]):
-    """A dict of columns, which `pandas.DataFrame` and `polars.DataFrame` take as it is.
+    """A dict of columns, which `pandas.DataFrame` and `polars.DataFrame` accept directly.
 
-    Names are `str`, counts `int`, and other numbers `float`, in seconds, bytes, 1/s or shares from
+    Names are `str`, counts `int`, and other numbers `float`, in seconds, bytes, 1/s or ratios from
     0 to 1. A missing number is NaN. The guide describes all columns in "Files". As for any dict,
     `len` counts the columns.
     """
@@ -41,11 +41,11 @@ class Table(dict[str, list[Any]]):
 
             summary.where(metric="latency", op="read", stat=["p50", "p99"], location="*")
 
-        Rows of the phases of faults and peaks are left out unless `phase` is given:
+        Rows for fault and peak phases are excluded unless `phase` is set:
         `where(phase="during")`.
 
         Raises:
-            KeyError: A column is unknown, or no row of its column has a name.
+            KeyError: A column is unknown, or a name does not appear in its column.
         """
         if "*" in self.get("phase", ()):
             wanted = {"phase": "*", **wanted}

@@ -34,7 +34,7 @@ def to_toml(value: object) -> str:
         return "[" + ", ".join(to_toml(item) for item in value) + "]"
 
     raise TypeError(
-        f"a scenario cannot contain {value!r}; use a text, a number, a timedelta, a list or a dict"
+        f"scenarios cannot contain {value!r}; use a string, a number, a timedelta, a list or a dict"
     )
 
 

@@ -34,7 +34,7 @@ class Commands(InFolder):
         command = [PROGRAM, "run", "plan.toml", "--set=sweep={}", "--trials=2", "--format=json"]
         expected = json.loads(subprocess.run(command, capture_output=True).stdout)
 
-        self.assertEqual(results.answer.splitlines(), expected["summary"])
+        self.assertEqual(results.headline.splitlines(), expected["summary"])
         for row, estimate in zip(results.summary.rows(), expected["estimates"], strict=True):
             for name, value in estimate.items():
                 if value is None:

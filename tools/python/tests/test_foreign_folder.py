@@ -64,5 +64,5 @@ class ForeignFolder(InFolder):
     def test_terminals_get_no_control_characters(self):
         with self.assertRaises(AttributeError) as missing:
             self.results.latency
-        for text in [*map(repr, self.shown), self.results.answer, str(missing.exception)]:
+        for text in [*map(repr, self.shown), self.results.headline, str(missing.exception)]:
             self.assertTrue(text.replace("\n", "").isprintable(), ascii(text))

@@ -123,7 +123,7 @@ impl JournalHeader {
                 "{origin} was written by another build of edgelag {}",
                 self.version
             ))
-            .with_help("use the same program on all machines"));
+            .with_help("use the same binary on all machines"));
         }
         Ok(loaded)
     }

@@ -250,8 +250,8 @@ fn cost_increases_with_usage() {
     }
 }
 
-/// All executions give the same cost, also for answers of varying size. Without a cache, and with a
-/// value for every key, answered bytes equal the bytes from the origin.
+/// All executions give the same cost, also for responses of varying size. Without a cache, and with
+/// a value for every key, answered bytes equal the bytes from the origin.
 #[test]
 #[ignore = "slow"]
 fn executions_give_the_same_cost() {

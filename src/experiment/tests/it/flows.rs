@@ -1,4 +1,4 @@
-//! The rows and figures of flows, and their place in thresholds and comparisons.
+//! The rows and metrics of flows, and their role in thresholds and comparisons.
 
 use indoc::indoc;
 
@@ -67,7 +67,7 @@ fn unbroken_flows_have_a_time_and_retries() {
     assert_eq!(run.number(most_retries), 3.0);
 }
 
-/// The last attempt is after 2.2 s, so all flows from `a` break, although they read at `b`.
+/// The last attempt is after 2.2 s, so all flows from `a` fail, although they read at `b`.
 #[test]
 fn failed_flows_count_by_cause_and_where_their_users_are() {
     let run = Run::new(&with_two_retries());
@@ -167,7 +167,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     assert_eq!(named.status, Status::Pass);
 }
 
-/// Pages stay for a day, so most visits break. That takes hours, which pass before the measurement.
+/// Pages stay for a day, so most visits fail. That takes hours, which pass before the measurement.
 #[test]
 #[ignore = "slow"]
 fn a_short_run_sees_the_versions_that_are_dropped_after_hours() {
@@ -273,14 +273,14 @@ fn wrong_labels_are_refused() {
         ),
         (
             "stale_rate{client=visitors} < 1%",
-            "`stale_rate` is reported only for all clients together",
+            "`stale_rate` is reported only for all clients combined",
         ),
-        ("flow_time < 1s", "write e.g. `flow_time.p99`"),
+        ("flow_time < 1s", "for example: `flow_time.p99`"),
         (
             "flow_time{location=b}.p99 < 1s",
-            "only for all locations together",
+            "only for all locations combined",
         ),
-        ("broken flows < 1%", "write it as `flow_failures`"),
+        ("broken flows < 1%", "use `flow_failures`"),
     ] {
         let said =
             lab::try_load(&format!("require = ['{threshold}']\n{CACHED_SITE}"), "").unwrap_err();
@@ -310,7 +310,7 @@ fn thresholds_without_a_result_say_why() {
     );
     assert_eq!(
         why_no_result("flow_failures.read_your_writes == 0", CACHED_SITE),
-        "no step can break for this cause"
+        "no step can fail for this reason"
     );
     assert_eq!(
         why_no_result(

@@ -109,8 +109,8 @@ fn a_median_between_two_groups_is_that_of_one_group() {
     }
 }
 
-/// Eight cities with edge caches, as in the quickstart. The slowest city has an eighth of the
-/// writes, so their p90 lies beside a gap.
+/// Eight locations with edge caches, as in the quickstart. The slowest location has an eighth of
+/// the writes, so their p90 lies beside a gap.
 const EIGHT_CITIES: &str = r#"
     trials = 5
     warmup = "4s"
@@ -132,7 +132,7 @@ const EIGHT_CITIES: &str = r#"
     access.lognormal = { median = "2ms", sigma = 0.5 }
 "#;
 
-/// 920 to 980 of 1,000 runs must have an interval that contains the truth. The truth comes from a
+/// 920 to 980 of 1,000 runs must have an interval that contains the true value. That comes from a
 /// run that is 300 times as long, with another seed.
 #[test]
 #[ignore = "slow"]

@@ -1,4 +1,4 @@
-//! The chart of one broken flow: the writes of its keys, the way of the old value to the step that
+//! The chart of one failed flow: the writes of its keys, the way of the old value to the step that
 //! got it, and the steps of the user.
 
 use edgelag_base::{Duration, Time};
@@ -45,13 +45,13 @@ pub(in crate::render) fn chart(context: &FlowContext, name: String, subtitle: St
 
     Chart {
         name,
-        title: format!("Broken because {}", reason(context)),
+        title: format!("Failed because {}", reason(context)),
         subtitle,
         plot: Plot::Story(sheet.finish()),
     }
 }
 
-/// Completes "Broken because".
+/// Completes "Failed because".
 fn reason(context: &FlowContext) -> &'static str {
     if context.facts.flow().was_removed {
         return "the value is gone";
@@ -257,7 +257,7 @@ fn add_attempt(sheet: &mut Sheet, attempt: &Record, tone: Tone, next: Time) {
         Tone::Old => ("old value", next),
         Tone::New => ("new value", next),
     };
-    // An answer can take no time.
+    // A response can take no time.
     let end = end.max(attempt.begun + Duration::from_nanos(1));
     sheet.period(attempt.begun..end, tone, label);
 }

@@ -1,4 +1,4 @@
-//! The chart of one stale read: what each place on its way held, and the steps that made it stale.
+//! The chart of one stale read: what each node on its path held, and the steps that made it stale.
 
 mod cache;
 mod draft;
@@ -54,7 +54,7 @@ fn reason(context: &ReadContext, caches: &[Cache]) -> &'static str {
         Cause::UpperCache => "the upper cache keeps the old value",
         Cause::LocalCache => "the local cache keeps the old value",
         Cause::NegativeEntry => "a cache keeps \"not found\"",
-        Cause::Revalidating => "the cache answers first and refreshes later",
+        Cause::Revalidating => "the cache responds first and refreshes later",
         Cause::StaleIfError => "the cache cannot refresh its expired entry",
         Cause::Coalesced => "the read shares an older fetch",
         Cause::ReplicaBehind => replicas::reason(context),
@@ -63,7 +63,7 @@ fn reason(context: &ReadContext, caches: &[Cache]) -> &'static str {
         Cause::Promotion => "a failover loses the write",
         Cause::WrongClock => "a wrong clock discards the write",
         Cause::Overwritten => "an older change replaces the new value",
-        Cause::PastRead => "the read asks for the past",
+        Cause::PastRead => "the read uses an old snapshot",
     }
 }
 
@@ -87,7 +87,7 @@ fn add_write(draft: &mut Draft, caches: &[Cache]) {
         text += " Its purge is lost on the way.";
     }
     if context.facts.cause == Cause::WrongClock {
-        text += " But the old value has a later time stamp.";
+        text += " But the old value has a later timestamp.";
     }
     draft.sheet.step(missed.committed, Tone::Neutral, text);
 }
@@ -125,13 +125,13 @@ fn add_read(draft: &mut Draft) {
             .iter()
             .any(|detour| detour.why == RedirectionReason::Hedged);
         if was_hedged {
-            text += &format!(" Its hedged read to {server} is answered first.");
+            text += &format!(" Its hedged read to {server} returns first.");
         } else {
             text += &format!(" An outage redirects the read to {server}.");
         }
     }
     if facts.source == ResponseSource::Coalesced || facts.cause == Cause::Coalesced {
-        text += " It shares the answer to an earlier read.";
+        text += " It shares the response to an earlier read.";
     }
     draft.sheet.step(at, Tone::Old, text);
 }

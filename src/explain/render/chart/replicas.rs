@@ -47,7 +47,7 @@ pub(super) fn add(draft: &mut Draft) {
         add_loss(draft, holder, setback);
     }
 
-    // With caches, one answer is enough, and none if it was right when it was given.
+    // With caches, one response is enough, and none if it was right when it was given.
     let is_behind = facts.snapshot.read_at >= facts.missed.committed;
     let is_cached = has_cache(&context);
     let responses_shown = if is_cached {
@@ -74,7 +74,7 @@ pub(super) fn add(draft: &mut Draft) {
         if position < responses_shown {
             let mut text = response_in_words(draft, source);
             if position + 1 == responses_shown && sources.len() > responses_shown {
-                text += &format!(" In all, {} replicas answer.", sources.len());
+                text += &format!(" In all, {} replicas respond.", sources.len());
             }
             draft.sheet.step(source.read_at, Tone::Neutral, text);
         }
@@ -102,7 +102,7 @@ fn has_cache(context: &ReadContext) -> bool {
     context.facts.value_path.entries().next().is_some()
 }
 
-/// In the order of their answers; empty if a write left the old value in a cache.
+/// In the order of their responses; empty if a write left the old value in a cache.
 fn sources(context: &ReadContext) -> Vec<Source> {
     let facts = context.facts;
     let path = &facts.value_path;
@@ -219,7 +219,7 @@ fn add_loss(draft: &mut Draft, holder: ReplicaReceipt, setback: Setback) {
         Some(Loss::Disk) => "drops the write after a disk is lost",
         Some(Loss::Promotion) => "drops the write after a failover",
         Some(Loss::Wipe) => "copies an empty primary",
-        None => "replaces the write by an older one",
+        None => "replaces the write with an older one",
     };
     let replica = draft.city(holder.at);
     let text = format!("The replica in {replica} {event}, {}.", draft.when(time));
@@ -245,7 +245,7 @@ fn add_arrival(draft: &mut Draft, holder: ReplicaReceipt, time: Time) {
 fn response_in_words(draft: &Draft, source: Source) -> String {
     let context = &draft.context;
     let response = format!(
-        "The replica in {} answers with {}, {}.",
+        "The replica in {} returns {}, {}.",
         draft.city(source.holder.at),
         draft.the_old_value(),
         draft.when(source.read_at)

@@ -125,7 +125,7 @@ impl Sheet {
     }
 }
 
-/// With the digits of the answer, and never broken across lines.
+/// With the digits of the summary, and never broken across lines.
 pub(super) fn duration(span: Duration) -> String {
     amount(Metric::MAX_STALENESS, span.as_secs_f64()).replace(' ', "\u{a0}")
 }

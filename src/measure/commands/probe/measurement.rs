@@ -70,7 +70,7 @@ impl<'a> Probe<'a> {
         let output = self
             .start_first(put, Stdio::inherit())?
             .finish(self.args.limit, self.signals)
-            .map_err(|failure| CliError::user(format!("the command of --put {failure}")))?;
+            .map_err(|failure| CliError::user(format!("the --put command {failure}")))?;
 
         for get in &self.args.get {
             self.wait_for_first_value(get, start, &output.text)?;
@@ -188,7 +188,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Reads in turn with the other readers of a location. One reader alone would skip reads while
-    /// the store is slow, as in a miss of a cache, when answers are fresh (coordinated omission).
+    /// the store is slow, as in a miss of a cache, when responses are fresh (coordinated omission).
     fn read_repeatedly(
         &self,
         schedule: &ReadSchedule<'a>,
@@ -294,7 +294,7 @@ impl<'a> Probe<'a> {
     }
 
     /// The newest version in an output. It may contain other text, and earlier versions, as the
-    /// answer of a store with siblings or with a log does.
+    /// response of a store with siblings or with a log does.
     fn version_in(&self, output: &str) -> Option<u64> {
         let prefix = self.value_prefix();
         let after_prefixes = output.split(&prefix).skip(1);

@@ -37,7 +37,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     let first_write = first_write?;
 
     print_message(&format!(
-        "measuring for {:?}; Ctrl-C ends it earlier",
+        "measuring for {:?}; press Ctrl-C to stop early",
         probe.length
     ));
     let measurement = probe.measure(first_write);
@@ -66,7 +66,7 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Judges the text of the file, so that `edgelag validate` later finds the same numbers in it.
+/// Checks the text of the file, so that `edgelag validate` later finds the same numbers in it.
 fn print_summary(csv: &str) -> Result<(), CliError> {
     let history = History::read(csv).map_err(CliError::user)?;
     let locations = visibility(&history).map_err(CliError::user)?;

@@ -78,7 +78,7 @@ impl<'a> Measurement<'a> {
         };
         let (end, status) = match operation.end {
             Ok(end) => (self.nanoseconds(end).to_string(), "ok"),
-            // A write without an answer may have taken effect.
+            // A write without a response may have taken effect.
             Err(_) => (String::new(), "info"),
         };
 

@@ -31,7 +31,7 @@ pub(super) struct Output {
     pub(super) ended: Instant,
 }
 
-/// Why a program has given no answer.
+/// Why a program returned no result.
 #[derive(Debug, Error)]
 pub(super) enum Failure {
     #[error("could not run: {0}")]

@@ -97,7 +97,7 @@ fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
     match &scenario.cases[..] {
         [case] if case.namespaces.len() == 1 => Ok(case),
         _ => Err(CliError::user(
-            "`validate` needs a scenario with one namespace and without a sweep",
+            "`validate` needs a scenario with one namespace and no sweep",
         )),
     }
 }
@@ -142,7 +142,7 @@ fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
     }
 
     if compared.values.is_empty() {
-        let help = "give it clients that do the measured operations, at the measured locations";
+        let help = "add clients that run the measured operations at the measured locations";
         return Err(
             CliError::user("the files have no value that the scenario predicts").with_help(help),
         );

@@ -17,7 +17,7 @@ pub(super) struct Prediction {
     pub(super) predicted: Option<Estimate>,
 }
 
-/// Translates the names of places in measurements into the locations of a case.
+/// Translates the names in measurements into the locations of a case.
 pub(super) struct Locator<'a> {
     case: &'a Case,
     /// The values of `--location`.
@@ -55,7 +55,7 @@ impl<'a> Locator<'a> {
 
         Err(
             CliError::user(format!("the scenario has no location `{name}`")).with_help(format!(
-                "name one of its locations: --location '{name}=LOCATION'"
+                "map it to a scenario location: --location '{name}=LOCATION'"
             )),
         )
     }

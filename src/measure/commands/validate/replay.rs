@@ -1,5 +1,5 @@
 //! Predicts what the reads of a recorded history saw of its writes. The simulation repeats the
-//! operations, and the same rules judge both histories.
+//! operations, and the same rules check both histories.
 
 use std::path::Path;
 
@@ -73,7 +73,7 @@ impl Replay<'_, '_> {
         Ok(predictions)
     }
 
-    /// Runs the operations as a trace with the name `file`, and judges the simulated history.
+    /// Runs the operations as a trace with the name `file`, and checks the simulated history.
     fn simulate(&mut self, history: &History, file: &str) -> Result<Vec<Observation>, CliError> {
         let trace = self.trace_of(history)?;
         self.source.add_file(file.to_owned(), trace);
@@ -166,7 +166,7 @@ fn without_variation(estimate: Estimate) -> Estimate {
     }
 }
 
-/// The operations of a trial as they are read from its export, so that the same rules judge trials
+/// The operations of a trial as they are read from its export, so that the same rules check trials
 /// and files. Writes end at their commit.
 fn as_history(case: &Case, trial: &Trial) -> Result<History, CliError> {
     let mut text = Vec::new();

@@ -1,4 +1,4 @@
-//! The answer of `aws cloudwatch get-metric-statistics`.
+//! The output of `aws cloudwatch get-metric-statistics`.
 
 use std::collections::BTreeMap;
 

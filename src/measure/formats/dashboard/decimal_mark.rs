@@ -10,7 +10,8 @@ pub(super) enum DecimalMark {
 }
 
 impl DecimalMark {
-    /// The only mark with which the number in a cell is valid; `None` if it is with both or neither.
+    /// The only mark with which the number in a cell is valid; `None` if it is with both or
+    /// neither.
     pub(super) fn shown_by(cell: &str) -> Option<DecimalMark> {
         let with_point = DecimalMark::Point.rewrite(cell);
         let with_comma = DecimalMark::Comma.rewrite(cell);
@@ -45,7 +46,7 @@ impl DecimalMark {
 }
 
 /// A cell with a decimal point and no separators. If the cell does not show its mark, that of its
-/// table decides. Without either, a point is a decimal point, and a comma is refused.
+/// table decides. Without either, a point is a decimal point, and a comma is rejected.
 pub(super) fn plain(cell: &str, of_table: Option<DecimalMark>) -> Result<String, Skip> {
     let mark = DecimalMark::shown_by(cell).or(of_table);
     let text = mark.unwrap_or(DecimalMark::Point).rewrite(cell);

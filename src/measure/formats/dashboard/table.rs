@@ -66,7 +66,7 @@ impl Layout {
                 if column.has_values() {
                     let name = excerpt(name);
                     return Err(Defect::Invalid(format!(
-                        "the column `{name}` measures the same as an earlier one; give each \
+                        "the column `{name}` has the same metric as an earlier one; give each \
                          location a row"
                     )));
                 }
@@ -143,7 +143,7 @@ impl Layout {
                     ..empty.clone()
                 });
             if window.values.insert(measure, value).is_some() {
-                return Err(Skip::unreadable("two columns measure the same"));
+                return Err(Skip::unreadable("two columns have the same metric"));
             }
         }
 
@@ -174,7 +174,7 @@ impl Layout {
                 return match Amount::parse(&plain(cell, self.decimal_mark)?, scale)? {
                     Amount::Count(count) => Ok(Weight::Count(count)),
                     Amount::PerSecond(rate) => Ok(Weight::Rate(rate)),
-                    Amount::Share(_) => Err(Skip::invalid(cell, "a number of requests")),
+                    Amount::Share(_) => Err(Skip::invalid(cell, "a request count")),
                 };
             }
         }
@@ -192,7 +192,8 @@ impl Layout {
         Ok(nanos)
     }
 
-    /// The origin requests per second in a cell, or for other measures their share of `all` requests.
+    /// The origin requests per second in a cell, or for other measures their share of `all`
+    /// requests.
     fn part(&self, cell: &str, measure: Measure, scale: Scale, all: Weight) -> Result<f64, Skip> {
         let amount = Amount::parse(&plain(cell, self.decimal_mark)?, scale)?;
         if measure == Measure::OriginRequests {
@@ -212,7 +213,7 @@ impl Layout {
         share.filter(|&share| share <= 1.0).ok_or_else(|| {
             Skip::invalid(
                 cell,
-                "a part of the row's requests; name its column like `hit_ratio` or `hit_pct`",
+                "a fraction of the row's requests; name its column like `hit_ratio` or `hit_pct`",
             )
         })
     }

@@ -1,4 +1,4 @@
-//! The compressed encoding V2 of a histogram. The crate `hdrhistogram` reads it, too, but refuses
+//! The compressed encoding V2 of a histogram. The crate `hdrhistogram` reads it, too, but rejects
 //! the headers that hdr-histogram-js writes, and allocates whatever a header asks for.
 
 use std::io::Read;
@@ -56,7 +56,7 @@ impl Decoder {
         match result {
             Ok(length) if length <= limit => Ok(unpacked),
             Ok(_) => Err(Skip::unreadable(
-                "the histogram unpacks to far more than real ones do",
+                "the histogram is too large when decompressed",
             )),
             Err(_) => Err(damaged()),
         }
@@ -157,5 +157,5 @@ fn damaged() -> Skip {
 }
 
 fn other_encoding() -> Skip {
-    Skip::unreadable("the histogram does not have the compressed encoding V2")
+    Skip::unreadable("the histogram does not use the V2 compressed encoding")
 }

@@ -73,7 +73,7 @@ fn read(input: &Input) -> Reading {
     intervals.sort_by(|a, b| a.start.total_cmp(&b.start));
 
     let mut measured = Measured::default();
-    measured.note("the unit of the values follows from their ratio to the maxima, which are in ms");
+    measured.note("the unit is inferred from the interval maximums, which are in ms");
     if input.purpose == Purpose::Calibration {
         remove_warm_up(&mut intervals, &mut measured);
     }
@@ -157,7 +157,7 @@ fn recorded_seconds(intervals: &[Interval], measured: &mut Measured) -> f64 {
 
     if (span - seconds).abs() > MAX_DIFFERENCE * seconds {
         measured.warn(format!(
-            "the intervals cover {seconds:.0} s, which the rate rests on, but the log spans \
+            "the rate is based on {seconds:.0} s of intervals, but the log spans \
              {span:.0} s"
         ));
     }

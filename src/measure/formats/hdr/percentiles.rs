@@ -48,7 +48,7 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     // Counts would pass for all samples, and the tail would be missing.
     if table.highest_share < 1.0 {
-        let reason = "its table of percentiles ends before 100%";
+        let reason = "its percentile table ends before 100%";
         return Err(Defect::Invalid(reason.to_owned()));
     }
 
@@ -61,8 +61,8 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     measured.add_times(TimeKind::Unknown, Group::anywhere(Operation::Any), times);
 
     measured.note(
-        "if the load generator waited for each answer, p99 hides stalls; if that is corrected, p90 \
-         is too high",
+        "if the load generator waited for each response, p99 hides stalls; if that is corrected, \
+         p90 is too high",
     );
     if table.further_tables > 0 {
         let tables = table.further_tables + 1;

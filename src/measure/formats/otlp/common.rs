@@ -42,7 +42,7 @@ impl Attributes {
         self.find(keys)?.text.as_deref()
     }
 
-    /// The status of an answer of HTTP.
+    /// The HTTP response status.
     pub(super) fn status(&self) -> Option<u16> {
         let value = self.find(&["http.response.status_code", "http.status_code"])?;
         match &value.text {

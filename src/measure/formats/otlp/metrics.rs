@@ -103,13 +103,13 @@ fn read(input: &Input) -> Result<Reading, Defect> {
 
     let mut measured = Measured::default();
     match &export.metric {
-        Some(name) => measured.note(format!("times are those of `{}`", excerpt(name))),
+        Some(name) => measured.note(format!("times come from `{}`", excerpt(name))),
         None => measured.note("no histogram has explicit bounds and a unit of time"),
     }
     if !export.other_metrics.is_empty() {
         let names = export.other_metrics.iter().map(|name| excerpt(name));
         measured.leave_out(format!(
-            "only the first histogram of times is used, not {}",
+            "only the first latency histogram is used, not {}",
             names.take(5).join(", ")
         ));
     }
@@ -197,7 +197,7 @@ impl DataPoint {
         let are_valid = bounds.is_sorted() && bounds.iter().all(|bound| is_amount(bound * unit));
         if !are_valid || self.bucket_counts.len() != bounds.len() + 1 {
             return Err(Skip::unreadable(
-                "the counts of a histogram do not fit its bounds",
+                "a histogram's counts do not match its bounds",
             ));
         }
 

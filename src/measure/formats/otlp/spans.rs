@@ -109,7 +109,8 @@ fn read(input: &Input) -> Result<Reading, Defect> {
     add_service_times(&spans, &mut measured);
     add_round_trips(&spans, &mut measured);
     measured.note(
-        "clocks differ, so a round trip is the least difference of the durations on both sides",
+        "clocks differ, so a round trip is the smallest difference between client and server \
+         durations",
     );
     measured.note("if only a sample of the traces is kept, the rates are too low");
 
@@ -209,7 +210,7 @@ fn add_service_times(spans: &Spans, measured: &mut Measured) {
 
     if errors > 0 {
         measured.leave_out(format!(
-            "{errors} spans of the store have errors; their times are left out"
+            "{errors} store spans have errors; their times are excluded"
         ));
     }
     for (operation, times) in by_operation {

@@ -1,4 +1,5 @@
-//! Each line of a history is checked, or counted as skipped, or named as the reason for a refusal.
+//! Each line of a history is checked, or counted as skipped, or named as the reason for a
+//! rejection.
 
 use indoc::{formatdoc, indoc};
 use rand::rngs::Xoshiro256PlusPlus;
@@ -137,24 +138,21 @@ fn skipped_lines_are_counted() {
 fn invalid_rows_are_refused() {
     for (row, problem) in [
         ("a,cas,k,1,0,1,ok", "`op` must be read, write or delete"),
-        ("a,read,k,1,0.5,1,ok", "`start_ns` must be a whole number"),
+        ("a,read,k,1,0.5,1,ok", "`start_ns` must be an integer"),
         (
             "a,read,k,1,9223372036854775807,,info",
-            "`start_ns` must be a whole number",
+            "`start_ns` must be an integer",
         ),
         (
             "a,read,k,1,2,1,ok",
-            "`end_ns` must be a whole number, at least `start_ns`",
+            "`end_ns` must be an integer, at least `start_ns`",
         ),
         ("a,read,k,1,0,1,yes", "`ok` must be ok, fail or info"),
         ("a,read,k,1,0", "it has 5 fields, but there are 8 columns"),
-        (
-            "a,read,k,1,0,1,ok,,\"cut",
-            "a quote is not closed in this line",
-        ),
+        ("a,read,k,1,0,1,ok,,\"cut", "unclosed quote"),
         (
             "a,read,k,zz,20,30,ok,1",
-            "version 1 has another value in line 2",
+            "version 1 has a different value on line 2",
         ),
         (
             "b,write,k,1,5,30,ok,1",

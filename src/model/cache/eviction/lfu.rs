@@ -63,7 +63,7 @@ impl Lfu {
         index
     }
 
-    /// Stores a group in the place of an unused one, or else in a new place.
+    /// Stores a group in a free slot, or else in a new one.
     fn allocate(&mut self, group: UseGroup) -> GroupIx {
         let Some(index) = self.first_free else {
             self.groups.push(group);

@@ -57,7 +57,7 @@ impl fmt::Display for OpLabel {
 }
 
 edgelag_base::named! {
-    /// A statistic of a metric. For a share of failures, it can also be the part with one cause.
+    /// A statistic of a metric. For a failure rate, it can also select a single cause.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     #[non_exhaustive]
     pub enum Stat {
@@ -123,12 +123,12 @@ impl Stat {
         self.quantile().is_none() && !matches!(self, Stat::Mean | Stat::Max | Stat::PerMonth)
     }
 
-    /// Whether it is the part of a share of failures that has one cause.
+    /// Whether it is the failure rate for a single cause.
     pub fn is_cause(self) -> bool {
         self.is_rate() && self != Stat::Rate
     }
 
-    /// Its name for people.
+    /// The human-readable name.
     pub fn label(self) -> &'static str {
         match self {
             Stat::TimedOut => "timeout",

@@ -63,7 +63,7 @@ pub enum Independent {
     Fetches,
     /// Bursts of writes: a single failover loses all writes that have not been replicated.
     Bursts,
-    /// Changes that put a flow to the test: a single deployment can break many flows.
+    /// Changes that could make a flow fail: a single deployment can affect many flows.
     Changes,
 }
 
@@ -137,10 +137,10 @@ impl MetricDefinition {
 
         match self.unit {
             MetricUnit::Seconds => "0 s or more",
-            MetricUnit::PerSecond => "0 /s or more",
+            MetricUnit::PerSecond => "0/s or more",
             MetricUnit::Bytes => "0 B or more",
             MetricUnit::BytesPerSecond => "0 B/s or more",
-            MetricUnit::Dollars => "0 USD or more",
+            MetricUnit::Dollars => "$0 or more",
             MetricUnit::Number => "0 or more",
         }
     }
@@ -151,7 +151,8 @@ impl MetricDefinition {
     }
 
     /// What a selection without an operation means: the row for all operations together, if that is
-    /// the first of [`MetricDefinition::ops`]. Otherwise `None`, which selects the row of each operation.
+    /// the first of [`MetricDefinition::ops`]. Otherwise `None`, which selects the row of each
+    /// operation.
     pub fn default_op(&self) -> Option<OpLabel> {
         self.ops.first().copied().filter(|&op| op == OpLabel::All)
     }

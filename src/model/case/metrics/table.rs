@@ -498,8 +498,7 @@ metrics! {
     PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
         .labeled("primary reads")
         .means(
-            "Among the reads that reached the replicas, the share that went to the primary or \
-             leader"
+            "Share of origin requests that went to the primary or leader"
         )
         .requires(Leader)
         .tested_by(AnyTraffic)
@@ -509,8 +508,7 @@ metrics! {
     WaitingReads = all_and_each_location("waiting_reads", Number, RATE, READ)
         .labeled("waiting reads")
         .means(
-            "Among the reads that reached the replicas, the share that waited for a replica to \
-             catch up"
+            "Share of origin requests that waited for a replica to catch up"
         )
         .requires(LeaderOrTokens)
         .tested_by(AnyTraffic)
@@ -536,8 +534,8 @@ metrics! {
     MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
         .labeled("monotonic-read violations")
         .means(
-            "Monotonic-read violations: among the reads of a key of which their session has read a \
-             write, the share that returned an older version"
+            "Monotonic-read violations: among the reads of a key whose session has already seen a \
+             write to it, the share that returned an older version"
         )
         .requires(Sessions)
         .tested_by(WritesAndHazards),
@@ -595,7 +593,7 @@ metrics! {
         .labeled("superseded writes")
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
-             committed before they began; a part of `lost_writes`"
+             committed before they began; included in `lost_writes`"
         )
         .requires(Clocks)
         .tested_by(Hazards)
@@ -605,8 +603,8 @@ metrics! {
     LostWrites = all_locations_only("lost_writes", Number, RATE, WRITE)
         .labeled("lost writes")
         .means(
-            "Share of committed writes that the surviving history lacks, because a disk was lost, \
-             a backup without them was promoted, or a wrong clock discarded them"
+            "Share of committed writes missing from the surviving history, because a disk was \
+             lost, a backup without them was promoted, or clock skew discarded them"
         )
         .requires(WriteLoss)
         .tested_by(Hazards)
@@ -672,8 +670,8 @@ metrics! {
     Recovered = all_locations_only("recovered", Number, RATE, SITE)
         .labeled("recovered faults")
         .means(
-            "Share of assessed faults after which errors, stale reads, latency and origin requests \
-             returned to their level before the fault"
+            "Share of assessed faults after which errors, stale reads, latency and origin \
+             requests returned to pre-fault levels"
         )
         .requires(Faults)
         .tested_by(AnyTraffic)
@@ -683,7 +681,7 @@ metrics! {
         .labeled("recovery time")
         .means(
             "Time from the end of a fault until errors, stale reads, latency and origin requests \
-             return to their level before it; `inf` if they did not"
+             return to pre-fault levels; `inf` if they did not"
         )
         .requires(Faults)
         .tested_by(AnyTraffic)
@@ -692,8 +690,8 @@ metrics! {
     OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
         .labeled("origin surge")
         .means(
-            "Peak requests to the replicas after a fault, divided by the peak before it; 1 \
-             without an effect"
+            "Peak requests to the replicas after a fault, divided by the peak before it; 1 means \
+             no effect"
         )
         .requires(Faults)
         .tested_by(AnyTraffic)
@@ -723,8 +721,7 @@ metrics! {
     Utilization = of_sites("utilization", Number, &[Rate, Max])
         .labeled("utilization")
         .means(
-            "Share of time that the servers of a location were busy; `max` is that of their \
-             busiest period"
+            "Share of time that a location's servers were busy; `max` covers their busiest period"
         )
         .requires(Servers)
         .tested_by(AnyTraffic)

@@ -17,7 +17,7 @@ use crate::quota::QuotaSpec;
 use crate::replication::{Coupling, ReplicaLags};
 use crate::workload::OpKind;
 
-/// A lag beyond this quantile is too rare to change a figure.
+/// A lag beyond this quantile is too rare to change a metric.
 const COVERED_LAGS: f64 = 0.9999;
 /// A lag is well within a limit if it usually is at most this share of it.
 const SAFE_SHARE: f64 = 0.5;

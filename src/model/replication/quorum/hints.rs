@@ -20,7 +20,7 @@ pub(crate) struct HintsSpec {
     /// it; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
     pub(crate) after: Duration,
-    /// Longest outage for which hints are stored, as `max_hint_window` in Cassandra; default
+    /// Longest outage for which hints are stored, like `max_hint_window` in Cassandra; default
     /// unlimited. A replica gets no more hints once the coordinator has known it to be down for
     /// longer.
     pub(crate) window: Option<Duration>,

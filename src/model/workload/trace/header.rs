@@ -202,7 +202,7 @@ impl FirstLine<'_> {
         let problem = Problem::new(format!("it has no column `{name}`"));
         if let Some(separators) = self.wrong_separators() {
             return problem.help(format!(
-                "separate columns by commas; the first line contains {separators}"
+                "separate columns with commas; the first line contains {separators}"
             ));
         }
         if self.fields.iter().any(|field| is_number(field)) {
@@ -290,7 +290,7 @@ fn is_common_name(field: &str) -> bool {
         .any(|name| field.eq_ignore_ascii_case(name))
 }
 
-/// Refuses common types of files that are not traces, by their first line.
+/// Rejects common file types that are not traces, by their first line.
 fn check_file_type(line: &[u8]) -> Result<(), Problem> {
     if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
         let problem = Problem::new("it is compressed");
@@ -311,7 +311,7 @@ fn check_file_type(line: &[u8]) -> Result<(), Problem> {
     }
     if text.contains("current ops/sec") || text.contains("[OVERALL]") {
         let message = "it is a YCSB report, not CSV; it contains no individual operations";
-        let help = "to simulate the same workload, replace `trace` by mix.ycsb = \"A\"";
+        let help = "to simulate the same workload, replace `trace` with mix.ycsb = \"A\"";
         return Err(Problem::new(message).help(help));
     }
     Ok(())

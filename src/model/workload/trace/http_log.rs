@@ -72,7 +72,7 @@ impl HttpLog {
             let unreadable = |error: io::Error| Problem::new(error.to_string());
             if !lines.advance().map_err(unreadable)? || !lines.line().starts_with(FIELDS_DIRECTIVE)
             {
-                return Err(Problem::new("it has no line `#Fields` after `#Version`"));
+                return Err(Problem::new("it has no `#Fields` line after `#Version`"));
             }
         }
 
@@ -143,7 +143,7 @@ impl LogFormat {
             LogFormat::Cloudflare => return CloudflareLine::parse(line)?.into_request().map(Some),
             LogFormat::Access => {
                 let request = parse_access_line(line).map(Some);
-                return request.ok_or_else(|| Problem::new("it is not a line of an access log"));
+                return request.ok_or_else(|| Problem::new("it is not an access log line"));
             }
         };
 
@@ -186,7 +186,7 @@ impl CloudFrontColumns {
         let names: Vec<&str> = names.split_ascii_whitespace().collect();
         let find = |wanted: &str| names.iter().position(|&name| name == wanted);
         let require = |wanted: &str| {
-            find(wanted).ok_or_else(|| Problem::new(format!("its `#Fields` lack `{wanted}`")))
+            find(wanted).ok_or_else(|| Problem::new(format!("its `#Fields` line lacks `{wanted}`")))
         };
 
         Ok(CloudFrontColumns {
@@ -203,7 +203,7 @@ impl CloudFrontColumns {
         let fields: Vec<&[u8]> = line.split(|&byte| byte == b'\t').collect();
         if fields.len() != self.count {
             return Err(Problem::new(format!(
-                "it does not have the {} fields of `#Fields`, separated by tabs",
+                "it does not have the {} tab-separated fields listed in `#Fields`",
                 self.count
             )));
         }
@@ -211,7 +211,7 @@ impl CloudFrontColumns {
         let date_time = [fields[self.date], fields[self.time]].join(&b' ');
         let Some(time) = parse_date_time(&date_time) else {
             let field = quote_field(&date_time);
-            return Err(Problem::new(format!("{field} is not a date with a time")));
+            return Err(Problem::new(format!("{field} is not a date and time")));
         };
 
         // By default, CloudFront does not cache by the query.
@@ -235,7 +235,7 @@ impl CloudflareLine<IgnoredAny> {
             return Ok(parsed);
         }
         Err(Problem::new(
-            "it is not a request of Cloudflare: a JSON object with `EdgeStartTimestamp`",
+            "it is not a Cloudflare log entry: expected a JSON object with `EdgeStartTimestamp`",
         ))
     }
 

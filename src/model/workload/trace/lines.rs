@@ -23,7 +23,7 @@ const BUFFER_BYTES: usize = 1 << 16;
 pub struct BadRow {
     /// Line number in the file, from 1.
     pub line: u64,
-    /// What is wrong, in one line. Rows with the same mistake have the same text.
+    /// What is wrong, in one line. Rows with the same error have the same text.
     pub problem: String,
 }
 

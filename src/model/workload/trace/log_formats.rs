@@ -18,7 +18,7 @@ pub const CLOUDFRONT_FIELDS: &str = "#Fields:";
 /// so nearly all are optional.
 ///
 /// `Number` is the type of the numbers about the response. A reader that needs none of them uses
-/// [`IgnoredAny`](serde::de::IgnoredAny), so that it refuses no line because of them.
+/// [`IgnoredAny`](serde::de::IgnoredAny), so that it rejects no line because of them.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct CloudflareLine<Number> {

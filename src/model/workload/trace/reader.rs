@@ -198,7 +198,7 @@ impl TraceReader {
             return Err(Problem::new("the location is missing"));
         }
         Err(Problem::new(format!(
-            "{} is not a location of the clients; {}",
+            "{} is not a client location; {}",
             quote_field(name),
             self.suggest_location(name)
         )))
@@ -226,7 +226,7 @@ impl TraceReader {
             .take(LISTED_LOCATIONS)
             .map(|name| quote_field(name))
             .collect();
-        let mut text = format!("their locations are {}", listed.join(", "));
+        let mut text = format!("the client locations are {}", listed.join(", "));
         if known.len() > listed.len() {
             text += &format!(" and {} more", known.len() - listed.len());
         }

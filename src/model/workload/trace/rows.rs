@@ -70,7 +70,7 @@ impl TraceFormat {
         };
 
         if !spec.header || spec.columns != ColumnsSpec::default() {
-            let problem = Problem::new("it is a log, whose fields are known");
+            let problem = Problem::new("it is a log with predefined fields");
             return Err(problem.help("remove `columns` and `header` from `trace`"));
         }
         let current = LoggedRequest::default();
@@ -234,7 +234,10 @@ impl RowParser {
         let kind = match &request.method[..] {
             [] => OpKind::Read,
             method => operation_kind(method).ok_or_else(|| {
-                Problem::new(format!("{} neither reads nor writes", quote_field(method)))
+                Problem::new(format!(
+                    "{} is not a read or write method",
+                    quote_field(method)
+                ))
             })?,
         };
         let location = if has_locations {

@@ -15,7 +15,7 @@ use super::time_unit::TimeUnit;
 #[derive(Clone, PartialEq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TraceSpec {
-    /// CSV file, sorted by time, or a log of nginx, Apache, CloudFront or Cloudflare; plain or
+    /// CSV file, sorted by time, or an nginx, Apache, CloudFront or Cloudflare log; plain or
     /// compressed with gzip. The path is relative to the scenario.
     pub(crate) file: String,
     /// Whether the first line contains column names; default true. Without them, `columns` must
@@ -32,8 +32,8 @@ pub struct TraceSpec {
     /// Time in the file at which a trial starts, in the format of the file; default: the time of
     /// the first row. Earlier rows are skipped.
     pub(crate) start: Option<String>,
-    /// Resolution of the times. Rows with the same time are spread evenly over this period, in the
-    /// order of the file; "0s" keeps the times. By default, whole seconds and whole minutes are
+    /// Timestamp resolution. Rows with the same timestamp are spread evenly over this period, in
+    /// file order; "0s" leaves them unchanged. By default, whole seconds and whole minutes are
     /// recognized in long traces with reads and writes, unless they are written with decimals.
     pub(crate) resolution: Option<Duration>,
 }
@@ -84,7 +84,7 @@ impl Visitor<'_> for ColumnRefVisitor {
     type Value = ColumnRef;
 
     fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        formatter.write_str("the name or the number of a column")
+        formatter.write_str("a column name or number")
     }
 
     fn visit_str<E: de::Error>(self, name: &str) -> Result<ColumnRef, E> {

@@ -99,7 +99,7 @@ impl Read for BoundedGzip {
 fn explain_gzip_error(error: io::Error) -> io::Error {
     match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
-            io::Error::new(ErrorKind::InvalidData, "its compressed data is damaged")
+            io::Error::new(ErrorKind::InvalidData, "its compressed data is corrupt")
         }
         _ => error,
     }
@@ -184,7 +184,7 @@ mod tests {
 
         for damaged in [cut_in_data, cut_in_header, with_plain_end, wrong_checksum] {
             let error = read_all(damaged).expect_err("it is damaged");
-            assert_eq!(error.to_string(), "its compressed data is damaged");
+            assert_eq!(error.to_string(), "its compressed data is corrupt");
         }
     }
 

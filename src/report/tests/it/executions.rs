@@ -106,7 +106,7 @@ fn executions_agree_on_operations_of_one_instant() {
     }
 }
 
-/// Every operation gets the same answer at the same time, and all counts are equal.
+/// Every operation gets the same response at the same time, and all counts are equal.
 #[test]
 #[ignore = "slow"]
 fn both_executions_give_the_same_bytes() {

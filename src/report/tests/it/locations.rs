@@ -208,9 +208,9 @@ fn sampled_writes_are_included_in_the_counts() {
     assert!(checked > 100, "{checked} times");
 }
 
-/// By hand: a city reads its key every second. A fetch takes 100 ms, and entries are valid for ten
-/// seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write takes
-/// 50 ms to the only replica and is served when the old entry has expired.
+/// By hand: a location reads its key every second. A fetch takes 100 ms, and entries are valid for
+/// ten seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write
+/// takes 50 ms to the only replica and is served when the old entry has expired.
 #[test]
 fn a_write_is_served_when_the_old_entry_has_expired() {
     let text = scenario()
@@ -238,7 +238,7 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
         assert!((write.committed.since(write.began).as_secs_f64() - 0.05).abs() < 1e-6);
 
         for &since in &write.since {
-            // The phase of this city's client within each second.
+            // The phase of this location's client within each second.
             let phase = (since.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
             assert!(
                 since == write.committed || (0.0..1.0).contains(&phase),

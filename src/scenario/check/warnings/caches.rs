@@ -103,7 +103,7 @@ impl<'c> CachedReads<'c> {
             text: format!(
                 "reads of the same key of `{name}` wait for one another in {location}: the \
                  {tier_name} cache does not store {response}, so they cannot share a fetch, and \
-                 {rate:.0} reads a second need {millis:.0} ms each; set \
+                 {rate:.0} reads per second take {millis:.0} ms each; set \
                  namespace.{table}.cache.{tier_name}.coalesce = false",
                 location = self.case.locations[busiest.at].name,
                 response = unstored.response,
@@ -193,11 +193,11 @@ impl<'c> CachedReads<'c> {
 /// A key that a cache fetches again for each read.
 struct UnstoredKey {
     key: KeyId,
-    /// The answer that the cache cannot store, as the warning names it.
+    /// The response that the cache cannot store, as the warning names it.
     response: &'static str,
 }
 
-/// The most popular key whose answer a cache cannot store; `None` if it stores all answers.
+/// The most popular key whose response a cache cannot store; `None` if it stores them all.
 fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<UnstoredKey> {
     // Only whether a version is a delete matters here, not its number.
     let value = Version::present(0);
@@ -221,7 +221,7 @@ fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<Unsto
     None
 }
 
-/// Whether the reads that wait for a fetch can all use its answer, if that is `version`.
+/// Whether the reads that wait for a fetch can all use its response, if that is `version`.
 fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
     Rules::new(rules).may_share(version)
 }

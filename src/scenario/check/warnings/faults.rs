@@ -52,8 +52,8 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
         warnings.push(Warning {
             subject: format!("rare {name}"),
             text: format!(
-                "fault `{name}` occurs {count} times in all trials together, so the results \
-                 hardly show it; set a longer duration, more trials, or a fixed time with `start`"
+                "fault `{name}` occurs {count} times across all trials, so it barely affects the \
+                 results; set a longer duration, more trials, or a fixed time with `start`"
             ),
         });
     }
@@ -214,9 +214,9 @@ pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
             warnings.push(Warning {
                 subject: format!("timeout of {}", clients.name),
                 text: format!(
-                    "clients `{}` give up after {client_timeout}, before caches serve expired \
-                     entries (`stale_if_error`): until an outage is noticed, these wait \
-                     {cache_timeout} for the replicas; make the timeout of namespace `{}` shorter",
+                    "clients `{}` time out after {client_timeout}, before caches serve expired \
+                     entries (`stale_if_error`): until an outage is detected, caches wait \
+                     {cache_timeout} for the replicas; shorten the timeout of namespace `{}`",
                     clients.name, namespace.name
                 ),
             });

@@ -1,4 +1,4 @@
-//! Warnings about flows that cannot break in the way that their author probably expects.
+//! Warnings about flows that cannot fail in the way that their author probably expects.
 
 use edgelag_model::case::{Case, Flow, FlowStep, ItemKey};
 use edgelag_model::workload::OpKind;
@@ -91,7 +91,7 @@ fn key_text(case: &Case, step: &FlowStep) -> String {
     let namespace = &case.namespaces[step.namespace].name;
     match &step.key_name {
         Some(name) => format!("`{name}` in `{namespace}`"),
-        None if step.key.of > 1 => format!("the key without a name in `{namespace}`"),
+        None if step.key.of > 1 => format!("the unnamed key in `{namespace}`"),
         None => format!("`{namespace}`"),
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
     warnings
 }
 
-/// Warns of replicas whose servers are billed, but answer any load. Their price would look good at
+/// Warns of replicas whose servers are billed, but handle any load. Their price would look good at
 /// any traffic.
 pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
@@ -65,8 +65,8 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
         warnings.push(Warning {
             subject: format!("capacity of the billed servers of {}", namespace.name),
             text: format!(
-                "the replica of `{}` in {} is billed as one server, but answers any load; give it a \
-                 capacity: set `servers` and `service` in the namespace",
+                "the replica of `{}` in {} is billed as one server, but has unlimited capacity; \
+                 set `servers` and `service` in the namespace",
                 namespace.name, case.locations[at].name
             ),
         });
@@ -162,7 +162,7 @@ fn server_warning(
     } else if with_misses >= FULL_LOAD {
         format!("about {with_misses:.1}{time}, because caches miss too often")
     } else if with_hits >= FULL_LOAD {
-        format!("{with_hits:.2}{time} if its cache answers all reads")
+        format!("{with_hits:.2}{time} if its cache serves all reads")
     } else {
         return None;
     };

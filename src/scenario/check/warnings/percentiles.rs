@@ -96,14 +96,14 @@ impl PercentileTable {
         };
         let Some(consequence) = consequence else {
             return Some(format!(
-                "`{path}`: {name} may be anything from {} to {}; add it if the shape matters",
+                "`{path}`: {name} may be anywhere from {} to {}; add it if the shape matters",
                 rounded_time(missing.at_least),
                 rounded_time(missing.at_most)
             ));
         };
         Some(format!(
             "`{path}`: these percentiles allow any mean above {}; edgelag assumes {}. The mean \
-             decides {consequence}: add `mean`, or else `{name}`",
+             determines {consequence}: add `mean`, or else `{name}`",
             rounded_time(self.percentiles.least_mean()),
             rounded_time(self.percentiles.mean())
         ))
@@ -120,9 +120,9 @@ fn what_the_mean_decides(path: &str) -> Option<&'static str> {
     };
 
     if is_below("site", &["service"]) || is_below("namespace", &["service"]) {
-        Some("how busy servers are")
+        Some("server utilization")
     } else if is_below("replication", &["lag", "replay_lag"]) || is_below("source", &["lag"]) {
-        Some("the share of stale reads")
+        Some("the stale read rate")
     } else {
         None
     }

@@ -30,9 +30,9 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
     Some(Warning {
         subject: format!("fetches in step of {name}"),
         text: format!(
-            "after {}, the caches of `{name}` renew hot keys in step for longer than a sample \
-             follows them, so `staleness` can be too long; to check, set sample = \"off\" and a \
-             short `duration`",
+            "after {}, the caches of `{name}` refresh hot keys in lockstep for longer than a \
+             sample tracks them, so `staleness` may be overestimated; to check, set sample = \
+             \"off\" and a short `duration`",
             refill_of(namespace)?
         ),
     })

@@ -22,8 +22,8 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Ve
     let probable_unit = trace.reader.probable_unit(trace.start);
     if let Some(unit) = probable_unit {
         warnings.push(format!(
-            "the times in `{file}` are those of our days if they are in {unit}; set \
-             unit = \"{unit}\" in `trace`"
+            "the times in `{file}` look like Unix timestamps in {unit}; set unit = \"{unit}\" in \
+             `trace`"
         ));
     }
 
@@ -117,8 +117,8 @@ fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
         return None;
     }
     Some(format!(
-        "{with_ttl} of the {rows} rows of `{file}` set a TTL, which replaces that of the caches; \
-         to compare TTLs of caches, remove or rename the column"
+        "{with_ttl} of the {rows} rows of `{file}` set a TTL, which overrides the cache TTL; to \
+         compare cache TTLs, remove or rename the column"
     ))
 }
 

@@ -43,8 +43,8 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
     Some(Warning {
         subject: format!("written keys of {name}"),
         text: format!(
-            "clients `{name}` write mostly the keys that are read most: {percent:.0}% of their \
-             writes go to {hottest} of {keys} keys, which decides how many reads are stale; set \
+            "clients `{name}` mostly write the most-read keys: {percent:.0}% of their writes go to \
+             {hottest} of {keys} keys, which drives the stale read rate; set \
              client.{}.write_keys.shuffled = true if other keys are written, or false to confirm",
             quoted(name)
         ),
@@ -144,8 +144,8 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
         warnings.push(Warning {
             subject: "costs of peaks".to_owned(),
             text: format!(
-                "monthly costs are calculated as if the peak came every {measured}; for the costs \
-                 of a usual month, add --set peak=off"
+                "monthly costs assume that the peak recurs every {measured}; for a typical month, \
+                 add --set peak=off"
             ),
         });
     }

@@ -102,7 +102,7 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
     };
     if members.is_empty() {
         let message = "`from` must be a list, a cloud provider, a country or a continent";
-        let help = "write from = \"aws\", from = \"Europe\" or from = [\"FRA\", \"LHR\"]";
+        let help = "use from = \"aws\", from = \"Europe\" or from = [\"FRA\", \"LHR\"]";
         return Err(Diagnostic::new_with_help(message, span, help));
     }
 
@@ -175,7 +175,7 @@ fn check_count(
     };
 
     let message = format!(
-        "choosing {choose} of {available} locations makes {cases} cases; the limit is {}",
+        "choosing {choose} of {available} locations produces {cases} cases; the limit is {}",
         budget.limit
     );
     let help = "use fewer locations, or raise the limit: [limits] cases = …";

@@ -135,7 +135,7 @@ impl RangeTable<'_> {
         Ok(range)
     }
 
-    /// The place of a key's value, or of the whole range if it has none.
+    /// The span of a key's value, or of the whole range if it has none.
     fn span_of(&self, key: &str) -> SourceRange {
         match self.table.get(key) {
             Some(value) => value.span.clone(),
@@ -181,7 +181,7 @@ impl RangeTable<'_> {
         let steps = self.required_value("steps")?;
         let Value::Integer(count @ 2..) = steps.value else {
             let message = "`steps` must be a whole number of 2 or more";
-            let help = "both ends count: 3 steps are the ends and one value between them";
+            let help = "ranges are inclusive: 3 steps are both ends and one value in between";
             return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
         };
 
@@ -236,8 +236,8 @@ impl RangeTable<'_> {
             return Ok(converted);
         }
 
-        let message = "`from` and `to` have units of different quantities";
-        let help = "use units of one quantity, such as \"1s\" and \"1min\"";
+        let message = "`from` and `to` have incompatible units";
+        let help = "use compatible units, such as \"1s\" and \"1min\"";
         Err(Diagnostic::new_with_help(message, self.span_of("to"), help))
     }
 
@@ -278,9 +278,9 @@ impl RangeTable<'_> {
         let fewer_intervals = (2..intervals)
             .rfind(|&fewer| distance.is_multiple_of(fewer))
             .unwrap_or(1);
-        let message = format!("{steps} steps from {from} to {to} do not give whole numbers");
+        let message = format!("{steps} steps from {from} to {to} do not produce whole numbers");
         let help = format!(
-            "write {from:.1} and {to:.1} if the key accepts fractions, or use {} steps",
+            "use {from:.1} and {to:.1} if the key accepts fractions, or use {} steps",
             fewer_intervals + 1
         );
         Err(Diagnostic::new_with_help(
@@ -449,21 +449,21 @@ mod tests {
         let ascending = only_error("{ from = 0, to = 10, steps = 4 }");
         assert_eq!(
             ascending.message,
-            "4 steps from 0 to 10 do not give whole numbers"
+            "4 steps from 0 to 10 do not produce whole numbers"
         );
         assert_eq!(
             ascending.help,
-            ["write 0.0 and 10.0 if the key accepts fractions, or use 3 steps"]
+            ["use 0.0 and 10.0 if the key accepts fractions, or use 3 steps"]
         );
 
         let descending = only_error("{ from = 12, to = 1, steps = 3 }");
         assert_eq!(
             descending.message,
-            "3 steps from 12 to 1 do not give whole numbers"
+            "3 steps from 12 to 1 do not produce whole numbers"
         );
         assert_eq!(
             descending.help,
-            ["write 12.0 and 1.0 if the key accepts fractions, or use 2 steps"]
+            ["use 12.0 and 1.0 if the key accepts fractions, or use 2 steps"]
         );
 
         assert_eq!(
@@ -483,11 +483,11 @@ mod tests {
             ("{ from = 1, steps = 3 }", "the range of `x` has no `to`"),
             (
                 r#"{ from = "1s", to = "9kB", steps = 3 }"#,
-                "`from` and `to` have units of different quantities",
+                "`from` and `to` have incompatible units",
             ),
             (
                 r#"{ from = 1, to = "9ms", steps = 3 }"#,
-                "`from` and `to` have units of different quantities",
+                "`from` and `to` have incompatible units",
             ),
             (
                 "{ from = 1, to = 9007199254740993, steps = 3 }",

@@ -1,4 +1,4 @@
-//! Parses the second half of a threshold: the operator, and the limit in the unit of the figure.
+//! Parses the second half of a threshold: the operator, and the limit in the unit of the metric.
 
 use std::ops::Range;
 
@@ -29,8 +29,8 @@ pub(super) fn parse_comparison(
     let limit = parse_limit(value.text, value.range.clone(), subject.unit())?;
 
     if operator == Operator::Less && is_maximum(limit, subject) && !value.text.contains('%') {
-        let message = "a share without `%` is a fraction, so this limit is 100%";
-        return Err(ThresholdError::new(value.range, message).help("write 1% or 100%"));
+        let message = "a value without `%` is a fraction, so this limit is 100%";
+        return Err(ThresholdError::new(value.range, message).help("use 1% or 100%"));
     }
     if matches!(operator, Operator::Equal) {
         check_equality(limit, subject, symbol.range)?;
@@ -41,7 +41,7 @@ pub(super) fn parse_comparison(
 }
 
 fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, ThresholdError> {
-    let help = "a threshold compares with <, <=, >, >= or ==";
+    let help = "use <, <=, >, >= or ==";
     match symbol.text {
         "<" => Ok(Operator::Less),
         "<=" => Ok(Operator::LessOrEqual),
@@ -56,7 +56,7 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, Thresh
     }
 }
 
-/// Whether the figure is a share and the limit is 100%, so that no result can exceed the limit.
+/// Whether the metric is a share and the limit is 100%, so that no result can exceed the limit.
 fn is_maximum(limit: f64, subject: &ThresholdSubject) -> bool {
     limit == 1.0 && subject.unit() == Unit::Share
 }
@@ -72,9 +72,12 @@ fn check_equality(
         return Ok(());
     }
 
-    let message = format!("`{}` cannot be tested for exactly this value", subject.name);
+    let message = format!(
+        "`{}` cannot be tested for equality with this value",
+        subject.name
+    );
     Err(ThresholdError::new(range, message)
-        .help("`==` works only with 0 (none was observed) and, for shares, with 100% (all were)")
+        .help("`==` works only with 0 (none observed) and, for percentages, with 100% (all)")
         .help("otherwise use <, <=, > or >="))
 }
 
@@ -86,18 +89,17 @@ fn check_inequality(
     range: Range<usize>,
 ) -> Result<(), ThresholdError> {
     let (side, outcome) = match operator {
-        Operator::Less if limit == 0.0 => ("below", "missed"),
-        Operator::GreaterOrEqual if limit == 0.0 => ("below", "met"),
-        Operator::Greater if is_maximum(limit, subject) => ("above", "missed"),
-        Operator::LessOrEqual if is_maximum(limit, subject) => ("above", "met"),
+        Operator::Less if limit == 0.0 => ("below", "fails"),
+        Operator::GreaterOrEqual if limit == 0.0 => ("below", "passes"),
+        Operator::Greater if is_maximum(limit, subject) => ("above", "fails"),
+        Operator::LessOrEqual if is_maximum(limit, subject) => ("above", "passes"),
         _ => return Ok(()),
     };
 
     let name = &subject.name;
-    let message =
-        format!("`{name}` is never {side} this value, so the threshold is always {outcome}");
+    let message = format!("`{name}` is never {side} this value, so the threshold always {outcome}");
     let help = if subject.unit() == Unit::Share {
-        "use `== 0` to require that none was observed, and `== 100%` for all"
+        "use `== 0` to require none, or `== 100%` to require all"
     } else {
         "use a value above 0"
     };
@@ -146,7 +148,7 @@ fn parse_bytes(text: &str) -> Result<f64, Problem> {
 fn parse_byte_rate(text: &str) -> Result<f64, Problem> {
     let Some(bytes) = text.strip_suffix("/s") else {
         let problem = Problem::new(format!("`{text}` is not a byte rate"));
-        return Err(problem.help("write e.g. 250kB/s"));
+        return Err(problem.help("for example: 250kB/s"));
     };
     parse_bytes(bytes.trim_end())
 }
@@ -154,7 +156,7 @@ fn parse_byte_rate(text: &str) -> Result<f64, Problem> {
 fn parse_dollars(text: &str) -> Result<f64, Problem> {
     let Some(amount) = text.strip_suffix("USD").or_else(|| text.strip_prefix('$')) else {
         let problem = Problem::new(format!("`{text}` is not an amount of money"));
-        return Err(problem.help("write e.g. 500 USD"));
+        return Err(problem.help("for example: 500 USD"));
     };
     parse_number(amount.trim(), "1.5")
 }
@@ -179,7 +181,7 @@ fn parse_number(text: &str, example: &str) -> Result<f64, Problem> {
         Ok(number) if number.is_finite() => Ok(normalize_zero(number / divisor)),
         _ => {
             let problem = Problem::new(format!("`{text}` is not a number"));
-            Err(problem.help(format!("write e.g. {example}")))
+            Err(problem.help(format!("for example: {example}")))
         }
     }
 }

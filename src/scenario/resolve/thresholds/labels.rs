@@ -51,7 +51,7 @@ pub(super) struct ThresholdLabels<'t> {
     client: Option<LabelMatcher<'t>>,
     location: Option<LabelMatcher<'t>>,
     during: Option<LabelMatcher<'t>>,
-    /// It helps to determine the figure, so the caller resolves it.
+    /// It helps to determine the metric, so the caller resolves it.
     pub(super) op: Option<LabelMatcher<'t>>,
 }
 
@@ -70,7 +70,7 @@ impl<'t> ThresholdLabels<'t> {
                 _ => return Err(unknown_label_error(&matcher.key)),
             };
             if slot.is_some() {
-                let message = format!("`{}` is given twice", matcher.key.text);
+                let message = format!("`{}` is specified twice", matcher.key.text);
                 return Err(ThresholdError::new(matcher.key.range, message));
             }
             *slot = Some(matcher);
@@ -83,7 +83,7 @@ impl<'t> ThresholdLabels<'t> {
         Some(&self.location.as_ref()?.value)
     }
 
-    /// Narrows a figure to what the labels select. `name` is how the threshold calls the figure.
+    /// Narrows a metric to what the labels select. `name` is what the threshold calls the metric.
     pub(super) fn select(
         &self,
         metric: Metric,
@@ -96,7 +96,7 @@ impl<'t> ThresholdLabels<'t> {
             && label.value != STAR
         {
             if metric.main_measure().metric == MetricName::Egress {
-                return Err(needless_label_error(label, name, "all namespaces together"));
+                return Err(needless_label_error(label, name, "all namespaces combined"));
             }
             if metric.is_of_flows() {
                 let error = needless_label_error(label, name, "whole flows");
@@ -110,7 +110,7 @@ impl<'t> ThresholdLabels<'t> {
 
         if let Some(label) = &self.client {
             if !metric.is_of_flows() {
-                return Err(needless_label_error(label, name, "all clients together"));
+                return Err(needless_label_error(label, name, "all clients combined"));
             }
             check_has_steps(label, context)?;
             selection = selection.of_flow(&label.value);
@@ -119,7 +119,7 @@ impl<'t> ThresholdLabels<'t> {
         if let Some(label) = &self.location {
             selection.locations = find_cities(label, context)?;
             if metric.main_measure().definition().at_locations.is_empty() {
-                return Err(needless_label_error(label, name, "all locations together"));
+                return Err(needless_label_error(label, name, "all locations combined"));
             }
         }
 
@@ -162,7 +162,7 @@ fn check_has_steps(
     ))
 }
 
-/// Checks that the summary has the figure for the time of an incident.
+/// Checks that the summary has the metric for the time of an incident.
 fn check_has_phases(
     during: &LabelMatcher,
     metric: Metric,
@@ -181,7 +181,7 @@ fn check_has_phases(
     Err(error.help(format!("or use the statistic {}", names.join(" or "))))
 }
 
-/// Rejects a city together with the time of an incident, for which the summary has no rows. Taking
+/// Rejects a location with the time of an incident, for which the summary has no rows. Taking
 /// the whole run instead, without being asked, would dilute the incident.
 fn check_location_has_period(
     location: &LabelMatcher,
@@ -203,8 +203,8 @@ fn check_location_has_period(
     }
 
     let message =
-        "single locations have this metric only for the whole run, not during a fault or peak";
-    let help = "remove `location`, or write during=\"*\" for the whole run";
+        "this metric is reported per location only for the whole run, not during a fault or peak";
+    let help = "remove `location`, or use during=\"*\" for the whole run";
     Err(ThresholdError::new(location.value_range.clone(), message).help(help))
 }
 
@@ -216,7 +216,7 @@ fn unknown_label_error(key: &Lexeme) -> ThresholdError {
     ThresholdError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
 }
 
-/// The error for a label that the figure `name` does not have, as it always covers `extent`.
+/// The error for a label that the metric `name` does not have, as it always covers `extent`.
 fn needless_label_error(label: &LabelMatcher, name: &str, extent: &str) -> ThresholdError {
     let message = format!("`{name}` is reported only for {extent}");
     ThresholdError::new(label.value_range.clone(), message)
@@ -229,8 +229,8 @@ fn find_cities(
 ) -> Result<LocationFilter, ThresholdError> {
     let name = label.value.as_str();
     if name == STAR {
-        let message = "`*` could mean all locations together, or each of them";
-        let help = "remove `location` for all together, or write location=\"each\"";
+        let message = "`*` could mean all locations combined, or each of them";
+        let help = "remove `location` to combine them, or use location=\"each\"";
         return Err(ThresholdError::new(label.value_range.clone(), message).help(help));
     }
     if name == EACH_LOCATION {

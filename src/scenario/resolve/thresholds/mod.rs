@@ -1,7 +1,7 @@
 //! Thresholds: limits that the results must meet, such as
 //! `stale_rate{location="Singapore"} < 0.1%`.
 //!
-//! The objective names its figure in the same way, so it is parsed here, too.
+//! The objective names its metric in the same way, so it is parsed here, too.
 
 mod comparison;
 mod labels;
@@ -91,7 +91,7 @@ pub(crate) fn parse_thresholds(
     Ok(thresholds)
 }
 
-/// Parses one text into a threshold for each figure that it limits.
+/// Parses one text into a threshold for each metric that it limits.
 fn parse_threshold(
     text: &str,
     context: &ThresholdContext,
@@ -145,7 +145,7 @@ fn parse_objective(text: &str, context: &ThresholdContext) -> Result<Selection, 
             .iter()
             .map(|selection| format!("`{}`", selection.metric.name()))
             .collect();
-        let message = format!("`{}` stands for more than one metric", subject.name);
+        let message = format!("`{}` matches more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));
         return Err(ThresholdError::new(0..text.len(), message).help(help));
     };

@@ -30,11 +30,11 @@ const SYNONYMS: [(&str, &str); 15] = [
 const COMPLEMENTS: [(&[&str], &str); 2] = [
     (
         &["availab", "success", "uptime"],
-        "limit the failures instead: for 99.9%, write `error_rate < 0.1%`",
+        "limit the error rate instead: for 99.9%, use `error_rate < 0.1%`",
     ),
     (
         &["miss_ra", "miss ra", "misses"],
-        "limit the hits instead: for 5% misses, write `hit_ratio > 95%`",
+        "limit the hit ratio instead: for 5% misses, use `hit_ratio > 95%`",
     ),
 ];
 
@@ -124,7 +124,7 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
             0..namespace.len(),
             format!("`{namespace}` is a namespace, not a metric"),
         );
-        return Some(error.help(format!("write `{metric}{{namespace=\"{namespace}\"}}`")));
+        return Some(error.help(format!("use `{metric}{{namespace=\"{namespace}\"}}`")));
     }
 
     let words: Vec<&str> = label.split_whitespace().collect();
@@ -140,7 +140,7 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
         None => probable_name(&spaced.replace(' ', "_"))?,
     };
     let error = ThresholdError::new(0..label.len(), format!("unknown metric `{label}`"));
-    Some(error.help(format!("write it as `{name}`")))
+    Some(error.help(format!("use `{name}`")))
 }
 
 /// Whether a word begins with the name of a metric or of an operation.
@@ -149,7 +149,7 @@ pub(crate) fn is_metric(word: &str) -> bool {
     operation_named(name).is_some() || MetricDefinition::from_name(name).is_some()
 }
 
-/// The figure that tables show under this label, which is in lower case and has no underscores.
+/// The metric that tables show under this label, which is in lower case and has no underscores.
 fn metric_with_label(label: &str) -> Option<Metric> {
     let has_label = |metric: Metric| metric.label().replace('-', " ") == label.replace('-', " ");
     if let Some(metric) = Metric::all().find(|&metric| has_label(metric)) {

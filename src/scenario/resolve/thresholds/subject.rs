@@ -118,7 +118,7 @@ impl SubjectText<'_> {
         match (self.prefix, &self.labels.op) {
             (None, None) => Ok(None),
             (Some(_), Some(label)) => {
-                let message = "the operation is given twice";
+                let message = "the operation is specified twice";
                 Err(ThresholdError::new(label.value_range.clone(), message).help("remove `op`"))
             }
             (Some(prefix), None) if metric.ops.iter().any(|&op| prefix.includes(op)) => {
@@ -126,7 +126,7 @@ impl SubjectText<'_> {
             }
             (Some(_), None) => {
                 let message = format!("`{}` is not reported for this operation", metric.name);
-                let help = format!("write only `{}`", metric.name);
+                let help = format!("use just `{}`", metric.name);
                 Err(ThresholdError::new(0..self.name.range.end, message).help(help))
             }
             (None, Some(label)) => {
@@ -157,7 +157,7 @@ impl SubjectText<'_> {
                 MetricName::Latency | MetricName::FlowTime => {
                     let name = self.name.text;
                     let message = format!("`{name}` needs a statistic");
-                    let help = format!("write e.g. `{name}.p99`");
+                    let help = format!("for example: `{name}.p99`");
                     Err(ThresholdError::new(self.name.range.clone(), message).help(help))
                 }
                 // The mean over the whole run would hide a peak.
@@ -171,7 +171,7 @@ impl SubjectText<'_> {
 
         let exists_for_all_locations = metric.stats.iter().any(|stat| stat.name() == word.text);
         let scope = if exists_for_all_locations {
-            " for single locations"
+            " for individual locations"
         } else {
             ""
         };
@@ -208,7 +208,7 @@ fn is_only_kind_of_write(op: OpLabel, context: &ThresholdContext) -> bool {
     matches!(performed[..], [kind] if OpLabel::Op(kind) == op)
 }
 
-/// Removes the figures about operations that the case does not have, unless none would remain:
+/// Removes the metrics about operations that the case does not have, unless none would remain:
 /// `error_rate` is no threshold for writes if nobody writes.
 fn keep_performed(metrics: &mut Vec<Metric>, context: &ThresholdContext) {
     let is_performed = |metric: &Metric| {

@@ -1,4 +1,4 @@
-//! Splits the text of a threshold into its parts: `figure{label="value", …}.stat < bound`.
+//! Splits the text of a threshold into its parts: `metric{label="value", …}.stat < bound`.
 
 use std::ops::Range;
 
@@ -71,7 +71,7 @@ impl<'t> Scanner<'t> {
     pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, ThresholdError> {
         let name = self.take_word("_");
         if name.text.is_empty() {
-            let help = "write e.g. 'stale_rate < 0.1%' or 'read.p99 < 50ms'";
+            let help = "for example: 'stale_rate < 0.1%' or 'read.p99 < 50ms'";
             return Err(self.expected_error("a metric").help(help));
         }
         Ok(name)

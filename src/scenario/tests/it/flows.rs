@@ -223,7 +223,7 @@ fn flows_are_under_way_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// The lead is the TTL or the wait, and one second for the lag.
+/// The settling time is the TTL or the wait, and one second for the lag.
 #[test]
 fn only_the_namespaces_of_a_flow_begin_together() {
     let text = formatdoc! {"

@@ -32,7 +32,7 @@ fn replicas(text: &str) -> Vec<String> {
     names(case, &case.namespaces[0].placement.at)
 }
 
-/// A location that is also in a group appears once, at its first place.
+/// A location that is also in a group appears once, at its first position.
 #[test]
 fn lists_can_contain_groups() {
     let with = |list: &str| replicas(&TEXT.replace("['FRA', 'JFK', 'aws:eu-north-1']", list));

@@ -130,7 +130,10 @@ fn a_key_cannot_be_varied_twice_however_it_is_written() {
 
 fn allows_ttl(preset: &str, ttl: &str) -> bool {
     let scenario = on_preset(preset, &[Setting::from_set(format!("ttl={ttl}"))]);
-    !scenario.warnings().join("\n").contains("beyond a limit")
+    !scenario
+        .warnings()
+        .join("\n")
+        .contains("system limit violated")
 }
 
 /// Vercel Blob has a minimum TTL of 60 s, but its reads can bypass the cache.
@@ -174,9 +177,9 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     locations
 }
 
-/// The property of `--regions`, for every preset and for one to five locations: the result is valid,
-/// and either each location has a replica and all replicas are in the locations, or a note says what
-/// differs. The first location always has one.
+/// The property of `--regions`, for every preset and for one to five locations: the result is
+/// valid, and either each location has a replica and all replicas are in the locations, or a note
+/// says what differs. The first location always has one.
 #[test]
 #[ignore = "slow"]
 fn every_system_moves_to_the_regions_or_says_why_not() {
@@ -208,7 +211,8 @@ fn every_system_moves_to_the_regions_or_says_why_not() {
         }
     }
 
-    // A single location cannot hold what needs a second region; that is an error, not a silent change.
+    // A single location cannot hold what needs a second region; that is an error, not a silent
+    // change.
     refused.retain(|refusal| !refusal.contains(" in 1: "));
     assert!(refused.is_empty(), "{refused:#?}");
 }

@@ -8,8 +8,8 @@ mod total_rates;
 
 use edgelag_test_support::lab::try_load;
 
-/// A store in Frankfurt and users in four cities. The text ends in the table of the users, who have
-/// no traffic yet.
+/// A store in Frankfurt and users in four locations. The text ends in the table of the users, who
+/// have no traffic yet.
 const FOUR_CITIES: &str = r#"
 trials = 2
 duration = "60s"

@@ -1,5 +1,5 @@
 //! The presets: each can be combined with any workload, names its sources, and reproduces published
-//! figures.
+//! values.
 
 mod consistency;
 mod databases;

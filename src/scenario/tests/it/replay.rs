@@ -57,7 +57,7 @@ fn exported(scenario: &Scenario, history: &History) -> String {
 #[test]
 fn replaying_a_history_reproduces_the_run() {
     let clients = "arrivals.poisson = \"90/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
-    // A choice among equally near replicas would be random, too. So each city has its own.
+    // A choice among equally near replicas would be random, too. So each location has its own.
     let with_replicas = |clients| world(clients).replace("\"IAD\"]", "\"SIN\", \"SJC\"]");
     let synthetic = load(&with_replicas(clients));
     let before = history(&synthetic);
@@ -221,18 +221,18 @@ error: `t.csv` has 100 rows that cannot be replayed
 16 | trace.file = "t.csv"
    | ^^^^^
    |
-   = help: t.csv:3: `X0` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:5: `X1` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:7: `X2` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:9: `X3` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:11: `X4` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:13: `X5` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:15: `X6` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:17: `X7` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:19: `X8` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
-   = help: t.csv:21: `X9` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:3: `X0` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:5: `X1` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:7: `X2` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:9: `X3` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:11: `X4` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:13: `X5` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:15: `X6` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:17: `X7` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:19: `X8` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:21: `X9` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
    = help: and 90 more
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+   = help: fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)
 
 "#]],
     );
@@ -305,10 +305,10 @@ error: `t.csv` has 5 rows that cannot be replayed
    |
    = help: t.csv:2: the quote at character 7 is not closed on this line
    = help: t.csv:4: the quote at character 3 is not closed on this line
-   = help: t.csv:6: `FRB` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:6: `FRB` is not a client location; the client locations are `FRA`, `SIN`, `SJC`
    = help: t.csv:7: the location is missing
    = help: t.csv:8: it has 1 field, but the first line has 3
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+   = help: fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)
 
 "#]],
     );
@@ -336,7 +336,7 @@ error: all 2 rows of `t.csv` cannot be replayed
 17 | trace.file = "t.csv"
    | ^^^^^
    |
-   = help: t.csv:2: the location is missing (also 1 other row)
+   = help: t.csv:2: the location is missing (and 1 other row)
 
 "#]],
     );

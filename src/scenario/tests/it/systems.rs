@@ -262,7 +262,7 @@ fn notes_on_regions_are_not_repeated() {
     );
 }
 
-/// IAD and aws:us-east-1 are one place, but each system knows only one of them. A fault can name
+/// IAD and aws:us-east-1 are one location, but each system knows only one of them. A fault can name
 /// both.
 #[test]
 fn a_region_fails_under_all_its_names() {

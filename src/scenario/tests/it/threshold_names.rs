@@ -54,7 +54,7 @@ fn each_metric_is_found_by_its_name_and_by_its_label() {
     }
 }
 
-/// The name that a result file gives to the figure of a threshold selects that figure again.
+/// The name that a result file gives to a threshold's metric selects that metric again.
 #[test]
 #[ignore = "slow"]
 fn each_row_of_the_summary_can_be_required() {
@@ -139,7 +139,7 @@ fn a_complement_is_translated_with_its_limit() {
         ("miss_ratio < 5%", "hit_ratio > 95%"),
     ] {
         let said = error(&requiring(&[threshold], EXACT));
-        assert!(said.contains(&format!("write `{expected}`")), "{said}");
+        assert!(said.contains(&format!("use `{expected}`")), "{said}");
     }
 }
 
@@ -175,7 +175,7 @@ fn suggestions_keep_the_meaning() {
 #[test]
 fn a_forgotten_percent_sign_is_an_error() {
     let said = error(&requiring(&["error_rate < 1"], EXACT));
-    assert!(said.contains("write 1% or 100%"), "{said}");
+    assert!(said.contains("use 1% or 100%"), "{said}");
     assert_eq!(thresholds("read.error_rate < 100%", EXACT)[0].limit, 1.0);
 }
 

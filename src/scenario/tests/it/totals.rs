@@ -81,7 +81,7 @@ fn what_cannot_be_split_or_scaled_is_an_error() {
         ),
         ("traffic = '1.5x'", closed, "3 closed-loop clients into 4.5"),
         ("traffic = '2x'", trace, "`traffic` cannot scale"),
-        ("traffic = 6", "reads = '1/s'", "write \"6x\""),
+        ("traffic = 6", "reads = '1/s'", "use \"6x\""),
         ("traffic = '1e300x'", "reads = '1e300/s'", "error"),
     ] {
         let error = error(top_level, client);

@@ -68,7 +68,7 @@ fn errors_in_assignments_are_explained() {
 1 | a..b=1
   |   ^
   |
-  = help: separate keys by dots, and quote keys with other characters than letters, digits, `-` \
+  = help: separate keys with dots, and quote keys with characters other than letters, digits, `-` \
 and `_`
 "
     );

@@ -80,7 +80,7 @@ fn syntax_errors_name_what_was_expected() {
     assert_message(
         "[location.\"fra",
         r#"
-error: syntax error in line 1: unclosed string
+error: syntax error on line 1: unclosed string
  --> s.toml:1:15
   |
 1 | [location."fra
@@ -90,15 +90,15 @@ error: syntax error in line 1: unclosed string
     assert_message(
         "duration = 60s\nseed = \n",
         r#"
-error: syntax error in line 1: the value `60s` needs quotes
+error: syntax error on line 1: the value `60s` needs quotes
  --> s.toml:1:12
   |
 1 | duration = 60s
   |            ^^^ expected a number, `true`, `false` or a quoted string
   |
-  = help: write "60s"
+  = help: use "60s"
 
-error: syntax error in line 2: missing value
+error: syntax error on line 2: missing value
  --> s.toml:2:8
   |
 2 | seed = 
@@ -108,7 +108,7 @@ error: syntax error in line 2: missing value
     assert_message(
         "a = 1\na.b = 2\n",
         r"
-error: syntax error in line 2: `a` is already set to a value of type integer
+error: syntax error on line 2: `a` is already set to a value of type integer
  --> s.toml:2:1
   |
 2 | a.b = 2

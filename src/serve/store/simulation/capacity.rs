@@ -11,7 +11,7 @@ use crate::store::error::StoreError;
 use crate::store::values::Usage;
 
 impl Simulation<'_> {
-    /// Checks that the namespace of a place stays within its limits after the puts among
+    /// Checks that the namespace of an entry point stays within its limits after the puts among
     /// `operations`.
     pub(super) fn check_capacity(
         &self,

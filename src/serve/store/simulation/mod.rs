@@ -114,7 +114,7 @@ impl<'s> Simulation<'s> {
                 Err(RecvTimeoutError::Disconnected) => return Ok(()),
             }
 
-            // Record first: a client may ask for an explanation as soon as it has its answer.
+            // Record first: a client may ask for an explanation as soon as it has its response.
             self.record();
             self.store_numbered_values();
             self.answer_ended()?;
@@ -139,7 +139,7 @@ impl<'s> Simulation<'s> {
             StoreRequest::Log(since, reply) => reply.compute(|| self.log_since(since)),
             StoreRequest::StaleRead(id, reply) => reply.compute(|| self.stale_read(id)),
             StoreRequest::Map(entry_point, key, reply) => {
-                reply.compute(|| Ok(self.map(&entry_point, &key)))
+                reply.compute(|| Ok(self.map(&entry_point, &key)));
             }
         }
         Ok(())

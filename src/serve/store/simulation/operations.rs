@@ -1,4 +1,4 @@
-//! Gets, puts and deletes from outside: their start and their answers.
+//! Gets, puts and deletes from outside: their start and their responses.
 
 use std::sync::Arc;
 
@@ -69,7 +69,7 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Admits all operations or none. A key of a refused request must get no number: a replay
+    /// Admits all operations or none. A key of a rejected request must get no number: a replay
     /// numbers only the keys that it meets.
     fn admit(
         &self,
@@ -142,7 +142,7 @@ impl Simulation<'_> {
     }
 
     /// Stores each value as soon as its version is known: others may read it before its writer has
-    /// an answer.
+    /// a response.
     pub(super) fn store_numbered_values(&mut self) {
         self.unnumbered.retain(|value| {
             let record = self.live.record(value.record);
@@ -221,7 +221,7 @@ impl Simulation<'_> {
         })
     }
 
-    /// Judges a successful get.
+    /// Checks a successful get for staleness.
     fn freshness(&self, record: &Record, found: bool) -> Option<Freshness> {
         if record.writes() || record.failure().is_some() {
             return None;

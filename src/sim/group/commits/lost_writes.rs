@@ -272,7 +272,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// Checks at the end that the ledger still has the versions that
-    /// [`ReplicaGroup::count_lost_writes`] judges.
+    /// [`ReplicaGroup::count_lost_writes`] checks.
     pub(crate) fn check_final_versions(&mut self) {
         let Oracle::Live(ledger) = &self.commits.oracle else {
             return;

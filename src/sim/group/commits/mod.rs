@@ -29,7 +29,7 @@ pub(crate) struct Commits {
     retention: Option<Retention>,
 }
 
-/// The committed writes, against which reads are judged.
+/// The committed writes that reads are checked against.
 pub(crate) enum Oracle {
     /// The commits so far.
     Live(Ledger),
@@ -70,7 +70,7 @@ impl Commits {
         }
     }
 
-    /// The place of a version in the order of writes, if replicas do not merge.
+    /// The ordinal of a version in the order of writes, if replicas do not merge.
     pub(crate) fn ordinal(&self, key: KeyId, version: Version) -> Ordinal {
         match self.write_order() {
             Some(order) => order.ordinal(key, version),

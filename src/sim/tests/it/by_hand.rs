@@ -109,7 +109,7 @@ fn behind(records: &[Record]) -> Vec<u32> {
     missed
 }
 
-/// The replica in b is down until 17.5 s. A writer in a misses its answer after 1 s and then
+/// The replica in b is down until 17.5 s. A writer in a times out after 1 s and then
 /// retries every 4 s: at 15 s and 19 s for the write at 10 s, and at 18 s for the write at 13 s.
 #[test]
 fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
@@ -136,7 +136,7 @@ fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
 }
 
 /// The replica in b was down when both keys were written. A read of one key in a is answered
-/// locally. The outdated answer from b arrives 10 ms later and triggers a repair. The other key
+/// locally. The outdated response from b arrives 10 ms later and triggers a repair. The other key
 /// stays outdated in b until it is read.
 #[test]
 fn a_late_outdated_answer_triggers_read_repair() {
@@ -211,7 +211,7 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
 }
 
 /// A link fails from 10 s to 11 s, and messages take 50 ms. Connections resend a lost message after
-/// 0.2 s, 0.6 s and 1.4 s. So the answer that leaves at 10.03 s arrives at 11.48 s, and the
+/// 0.2 s, 0.6 s and 1.4 s. So the response that leaves at 10.03 s arrives at 11.48 s, and the
 /// requests sent at 10.3 s and 10.9 s arrive at 11.75 s and 11.15 s.
 #[test]
 fn requests_during_a_short_link_failure_are_answered_late() {
@@ -231,7 +231,7 @@ fn requests_during_a_short_link_failure_are_answered_late() {
     assert_eq!(latencies, [1_500, 1_500, 300]);
 }
 
-/// The same failure delays a write at 10.3 s that needs answers of other replicas. Messages of a
+/// The same failure delays a write at 10.3 s that needs responses of other replicas. Messages of a
 /// quorum and of a consensus group arrive at 11.75 s. Replicas that share a connection for a log
 /// use it again at 11.4 s.
 #[test]
@@ -482,7 +482,7 @@ fn a_hedge_goes_to_another_location() {
     assert_eq!(latency(&records[0]), Duration::from_nanos(400_000_000));
 }
 
-/// Answers to reads take 70 ms from c to a, and no time to b.
+/// Responses to reads take 70 ms from c to a, and no time to b.
 #[test]
 fn a_link_has_its_own_delay_for_answers() {
     let link = indoc! {"

@@ -54,7 +54,7 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
         ("20,SIN,set,a,5", Nothing),
         // Stored at 24.95 s, until 34.95 s.
         ("24.85,FRA,get,a,", Value),
-        // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until
+        // The replica is read at 25.049 s, but the response arrives after the expiry. Stored until
         // 35.099 s.
         ("24.999,SIN,get,a,", NotFound),
         // The replica is read just when the value expires.
@@ -82,9 +82,9 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
     }
 }
 
-/// Under every policy, with outages: a value is found at most for its time to live after the answer
-/// to its write, and at least for this time after the start of the write. Answers reach their
-/// clients some milliseconds later.
+/// Under every policy, with outages: a value is found at most for its time to live after the
+/// response to its write, and at least for this time after the start of the write. Responses reach
+/// their clients some milliseconds later.
 #[test]
 #[ignore = "slow"]
 fn no_policy_returns_an_expired_value() {

@@ -81,7 +81,7 @@ fn old_commits_are_freed_after_a_fault() {
     assert!(bytes_of(usual) == without_garbage_collection(case));
 }
 
-/// Answers take up to 30 s, so they are older than everything that is kept.
+/// Responses take up to 30 s, so they are older than everything that is kept.
 #[test]
 #[ignore = "slow"]
 fn a_trial_that_has_freed_too_early_is_repeated() {

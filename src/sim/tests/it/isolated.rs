@@ -140,7 +140,7 @@ fn sampling_can_be_interrupted() {
     assert!(trial.is_err());
 }
 
-/// Each write commits immediately at a replica whose answers to reads take one second. The other
+/// Each write commits immediately at a replica whose responses to reads take one second. The other
 /// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
 /// on, although buckets of a histogram are up to 0.1% wide.
 #[test]
@@ -197,11 +197,11 @@ fn counts_are_exact_at_the_configured_delays() {
     }
 }
 
-/// Request and answer take half of one measured round trip each. With exponential halves of mean 1,
-/// a write to two replicas commits at twice the shorter half X, and reaches the other replica an
-/// exponential time E after X. A read has its first answer from that replica with probability 1/2,
-/// and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean 1/2:
-/// 1/2 · (2/3)² = 2/9.
+/// Request and response take half of one measured round trip each. With exponential halves of mean
+/// 1, a write to two replicas commits at twice the shorter half X, and reaches the other replica an
+/// exponential time E after X. A read has its first response from that replica with probability
+/// 1/2, and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean
+/// 1/2: 1/2 · (2/3)² = 2/9.
 #[test]
 fn isolated_writes_take_measured_round_trips() {
     let round_trip = "{ exponential.mean = '80ms' }";

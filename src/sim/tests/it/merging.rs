@@ -30,8 +30,8 @@ fn merging() -> Scenarios {
         .without("namespace.kv.replication.quorum.writes_to")
 }
 
-/// R + W > N: one of the R answers includes each committed write, and answers are merged. No read
-/// misses a committed write or anything that its user has seen.
+/// R + W > N: one of the R responses includes each committed write, and responses are merged. No
+/// read misses a committed write or anything that its user has seen.
 #[test]
 #[ignore = "slow"]
 fn a_strict_quorum_that_merges_is_never_stale() {

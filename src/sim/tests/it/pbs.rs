@@ -1,7 +1,7 @@
 //! Reproduces the published fits of PBS (P. Bailis et al., Probabilistically Bounded Staleness for
 //! Practical Partial Quorums, PVLDB 5(8), 2012, sections 3.1 and 5.3 to 5.6) with
 //! `scenarios/pbs.toml`. The expected values come from the paper's own model, sampled independently
-//! of this program with more trials than in the paper. Figures printed in the paper lie within its
+//! of this program with more trials than in the paper. Values printed in the paper lie within its
 //! sampling error of them. For YMMR this needs the shape 3.5 instead of the 3.35 in the paper's
 //! Table 3: see the scenario. Times are in milliseconds.
 

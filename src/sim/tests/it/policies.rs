@@ -41,8 +41,8 @@ fn assert_each_operation_ends(sample: &Sample) -> u64 {
 }
 
 /// R + W > N: the R replicas that answer include one of the W that had the write when it committed.
-/// Repairs do not affect this: acknowledgments and answers of hedged reads count once per replica,
-/// however often it received the request.
+/// Repairs do not affect this: acknowledgments and responses of hedged reads count once per
+/// replica, however often it received the request.
 #[test]
 #[ignore = "slow"]
 fn a_strict_quorum_is_never_stale_however_it_repairs() {
@@ -74,9 +74,9 @@ fn each_operation_ends_exactly_once_whatever_fails() {
     assert!(failed > 1_000, "hardly anything failed: {failed}");
 }
 
-/// `age = T`: an answer at t includes everything that the primary held at t − T. If a version that
+/// `age = T`: a response at t includes everything that the primary held at t − T. If a version that
 /// committed at c is missed, the primary received it after t − T and before its commit, so c > t −
-/// T, and the read began at t or earlier. `versions = K`: an answer at t is at most K versions
+/// T, and the read began at t or earlier. `versions = K`: a response at t is at most K versions
 /// behind the primary, which had all versions committed at the start of the read.
 #[test]
 fn reads_are_within_their_bounds() {
@@ -126,7 +126,7 @@ fn reads_are_within_their_bounds() {
 }
 
 /// Repairs and anti-entropy only deliver versions to replicas earlier. With the same seed, a read
-/// asks the same replicas and gets their answers at the same times, and writes do not depend on
+/// asks the same replicas and gets their responses at the same times, and writes do not depend on
 /// reads or commit earlier. So no read becomes more stale.
 #[test]
 #[ignore = "slow"]

@@ -161,10 +161,10 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
     );
 }
 
-/// With the same seed, a read asks the same replicas and receives their answers at the same times
-/// for any R, and writes do not depend on reads. R + 1 answers therefore include the R answers, and
-/// no single read becomes more stale. (This does not hold for R random replicas, whose sets are not
-/// nested, or for updates, whose writes wait for their reads.)
+/// With the same seed, a read asks the same replicas and receives their responses at the same times
+/// for any R, and writes do not depend on reads. R + 1 responses therefore include the R responses,
+/// and no single read becomes more stale. (This does not hold for R random replicas, whose sets are
+/// not nested, or for updates, whose writes wait for their reads.)
 #[test]
 #[ignore = "slow"]
 fn a_larger_r_never_makes_reads_staler() {
@@ -299,7 +299,7 @@ fn assert_requests_add_up(tally: &LocationTally, sample: &Sample) {
     }
 }
 
-/// Whether a later tier may serve every answer again when it arrives. If not, a request that has
+/// Whether a later tier may serve every response again when it arrives. If not, a request that has
 /// joined a fetch needs one of its own afterward, and the tier still counts it as coalesced.
 fn shares_all_answers(sample: &Sample, tier: &str) -> bool {
     let setting = |key: &str| sample.get(&format!("namespace.kv.cache.{tier}.{key}"));

@@ -219,7 +219,7 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
 
 /// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
 /// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
-/// long as answers are late. This exceeds the capacity, so the overload persists (a metastable
+/// long as responses are late. This exceeds the capacity, so the overload persists (a metastable
 /// failure: Bronson et al., HotOS 2021). With a retry budget of 10% they send 660, and the backlog
 /// shrinks by 340 a second.
 #[test]
@@ -270,7 +270,7 @@ fn a_run_away_queue_is_stopped() {
 }
 
 /// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after
-/// the start. The others wait when the site fails, and never get an answer.
+/// the start. The others wait when the site fails, and never get a response.
 #[test]
 fn a_site_that_goes_down_loses_its_queue() {
     let text = scenario()

@@ -115,13 +115,13 @@ error: `t.csv` has 1 row that cannot be replayed
   |                                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
   |
   = help: t.csv:2: `-5` is not a TTL in seconds
-  = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+  = help: fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)
 
 "#]],
     );
 }
 
-/// A column that the scenario names is refused, and one that it does not name is ignored.
+/// A column that the scenario names is rejected, and one that it does not name is ignored.
 #[test]
 fn ttls_without_a_cache_are_reported() {
     let uncached = TTL_WORLD.replace(r#", cache.edge.ttl = "10s""#, "");

@@ -68,7 +68,7 @@ fn shares_match_the_history() {
     assert!(not_found > 0.1, "{not_found}");
 }
 
-/// A read-back begins exactly one second after the answer to a write of the same user.
+/// A read-back begins exactly one second after the response to a write of the same user.
 #[test]
 fn read_backs_match_the_history() {
     let found = run(USERS);

@@ -32,7 +32,7 @@ const SCENES = {
   change: { title: "Change your picture", view: "map", play: playChange },
   ask: { title: "Ask a city", view: "map", play: playAsk },
   draw: { title: "Draw your guess", view: "chart", play: playDraw },
-  class: { title: "Drawings of a class", view: "chart", play: playClass },
+  class: { title: "Class drawings", view: "chart", play: playClass },
   rain: {
     title: "A thousand readers",
     view: "chart",
@@ -53,7 +53,7 @@ const SCENES = {
   },
   cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
   heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["11-partition"] },
-  you: { title: "What you have built", view: "field", play: playYou, lessons: CACHE_LESSONS },
+  you: { title: "What you built", view: "field", play: playYou, lessons: CACHE_LESSONS },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };
 

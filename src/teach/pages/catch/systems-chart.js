@@ -80,7 +80,7 @@ export function systemsChart(ttl, onSystem) {
     "svg",
     {
       role: "group",
-      "aria-label": "Waiting time against old answers, in simulations of real systems",
+      "aria-label": "Wait time versus old answers, in simulations of real systems",
       "font-size": scales.fontSize,
     },
     msAxis(scales),
@@ -184,7 +184,7 @@ class LabelPlacer {
     return s("text", { x, y, class: free ? "name" : "name crowded" }, words);
   }
 
-  /** The places for a name inside the axes, the best first. */
+  /** The positions for a name inside the axes, the best first. */
   boxesBeside(words, [x, y], radius) {
     const { fontSize, left, right, bottom, rem } = this.scales;
     const width = textWidth(words, fontSize, true);

@@ -19,10 +19,10 @@ const SYSTEM_WORDS = {
   },
   "cockroachdb-follower": {
     name: "CockroachDB followers",
-    how: "The nearest replica answers with data of 4 seconds ago.",
+    how: "The nearest replica answers with data from 4 seconds ago.",
   },
   "dynamodb-mrec": { name: "DynamoDB global", how: "Three regions send changes to each other." },
-  tao: { name: "Facebook TAO", how: "Other regions follow the changes of one." },
+  tao: { name: "Facebook TAO", how: "One region sends its changes to the others." },
   "fb-memcache": { name: "Facebook memcache", how: "A change removes the copies from the caches." },
   "dynamo-quorum": { name: "Dynamo quorum", how: "Each read waits for two of three replicas." },
   "cosmos-session": { name: "Cosmos DB session", how: "Users always see their own changes." },
@@ -57,7 +57,7 @@ export function yourStore(ttl) {
 
 /**
  * The system that keeps copies as the player's store does, and for as long; undefined if none does.
- * A near point on the chart is not enough: very different systems can have the same two figures.
+ * A near point on the chart is not enough: very different systems can have the same two values.
  */
 export function systemLike(ttl) {
   return SYSTEMS.find((system) => system.ttl === ttl);

@@ -1,4 +1,4 @@
-// Times, counts and names as text, for what a page shows while it moves. The figures of a run come
+// Times, counts and names as text, for what a page shows while it moves. The metrics of a run come
 // worded from the engine. The rules are those of src/report/text/format.rs.
 
 /** Three significant digits. */

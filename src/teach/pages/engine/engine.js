@@ -26,7 +26,7 @@ class ServerEngine {
     this.stop();
   }
 
-  /** The answer to a request; null if it was stopped. */
+  /** The response to a request; null if it was stopped. */
   ask(request) {
     const { signal } = this.controller;
     const answer = this.last.then(() => this.send(request, signal));
@@ -43,7 +43,7 @@ class ServerEngine {
       return await response.json();
     } catch (error) {
       if (signal.aborted) return null;
-      return { failure: `edgelag does not answer; run \`edgelag play\` again (${error.message})` };
+      return { failure: `edgelag is not responding; restart \`edgelag play\` (${error.message})` };
     }
   }
 
@@ -59,7 +59,7 @@ class ServerEngine {
 class WorkerEngine {
   constructor(parts) {
     this.parts = parts;
-    /** For each request without an answer, the function that resolves it. */
+    /** For each pending request, the function that resolves it. */
     this.waiting = [];
     this.start();
   }
@@ -80,7 +80,7 @@ class WorkerEngine {
     this.worker.postMessage(this.parts);
   }
 
-  /** The answer to a request; null if it was stopped. */
+  /** The response to a request; null if it was stopped. */
   ask(request) {
     this.worker.postMessage(request);
     return new Promise((resolve) => {

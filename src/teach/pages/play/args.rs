@@ -57,5 +57,5 @@ impl PlayArgs {
   edgelag play -o index.html            write \"Catch the old value\" for any web server
   edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
                                         write the playground; put it on any web server, or open it \
-                                from the disk";
+                                locally";
 }

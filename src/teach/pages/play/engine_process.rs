@@ -3,8 +3,8 @@
 //! A link of somebody else can make the page ask for anything. Only a process can be stopped at any
 //! moment, be it loading a scenario, simulating or drawing, and returns all its memory then.
 //!
-//! The server starts this program with `play --answer`, and writes the length of the request and the
-//! request to its standard input. The answer is its standard output. The input stays open, so the
+//! The server starts this program with `play --answer`, and writes the length of the request and
+//! the request to its standard input. It responds on standard output. The input stays open, so the
 //! process notices if the server ends.
 
 use std::io::{self, Read, Write};
@@ -22,17 +22,17 @@ use edgelag_cli::{allocated, print_bytes};
 const MAX_MEMORY_BYTES: u64 = 2 << 30;
 /// The time of a request.
 const MAX_TIME: Duration = Duration::from_mins(10);
-/// How often the server checks whether an answer is still wanted, and a process its memory.
+/// How often the server checks whether a response is still needed, and a process its memory.
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// The parser of scenarios recurses into nested tables.
 const STACK_BYTES: usize = 8 << 20;
 /// The exit code of a process that needs too much memory. No command has it.
 const OUT_OF_MEMORY: i32 = 99;
 
-/// Why a request has no answer.
+/// Why a request has no response.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum EngineError {
-    #[error("the answer is no longer wanted")]
+    #[error("the request was canceled")]
     Abandoned,
     #[error("this takes too long for the playground; use `edgelag run`")]
     TooSlow,
@@ -40,7 +40,7 @@ pub(super) enum EngineError {
         "this needs more memory than the playground or `limits.memory` allows; use `edgelag run`"
     )]
     TooLarge,
-    #[error("the engine cannot run: {0}")]
+    #[error("cannot run the engine: {0}")]
     Io(#[from] io::Error),
     #[error("bug in edgelag: the engine has stopped; see the terminal")]
     Crashed,
@@ -99,7 +99,7 @@ fn exchange(
     thread::Builder::new().spawn(move || {
         let mut answer = Vec::new();
         let result = output.read_to_end(&mut answer).map(|_| answer);
-        // Nobody receives the rest of an abandoned answer.
+        // Nobody receives the rest of an abandoned response.
         let _ = sender.send(result);
     })?;
 

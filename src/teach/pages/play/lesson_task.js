@@ -11,7 +11,7 @@ export class LessonTask {
   outcomes = new Map();
   isRunning = false;
 
-  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all thresholds are met. */
+  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all thresholds pass. */
   constructor(lesson, engine, { onSolved }) {
     this.lesson = lesson;
     this.engine = engine;
@@ -92,7 +92,7 @@ export class LessonTask {
 
 function taskStatus(outcome, isStart) {
   if (outcome.is_solved) return "Task solved ✓";
-  return isStart ? "With the settings of the story" : "Not solved yet";
+  return isStart ? "With the original settings" : "Not solved yet";
 }
 
 function thresholdItem({ label, value, limit, status, interval }) {

@@ -50,7 +50,7 @@ export class Lessons {
   isRevealed = false;
 
   /**
-   * `simulator` and `checker` are engines; the second must be free for quick answers. Calls
+   * `simulator` and `checker` are engines; the second must be free for quick responses. Calls
    * `onReveal()` when the answer appears, `onNext(name)` to open another lesson, and
    * `onExplore(scenario)` to open the lesson's scenario in the playground.
    */
@@ -180,7 +180,7 @@ export class Lessons {
     );
   }
 
-  /** Judges a number, or the position of an option, and shows the answer. */
+  /** Grades a number, or the position of an option, and shows the answer. */
   async predict(prediction) {
     const { lesson } = this;
     const answer = await this.checker.ask({ request: "predict", lesson: lesson.name, prediction });

@@ -45,5 +45,5 @@ async function main() {
 }
 
 main().catch((error) => {
-  byId("state").textContent = `The playground cannot start: ${error.message}`;
+  byId("state").textContent = `Cannot start the playground: ${error.message}`;
 });

@@ -68,7 +68,9 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
 
     let page = if starts_with_playground {
         let Some(engine) = packed else {
-            return Err(CliError::user("the playground as a file needs --engine"));
+            return Err(CliError::user(
+                "writing the playground to a file requires --engine",
+            ));
         };
         page::page(start.as_ref(), engine)
     } else {

@@ -159,7 +159,7 @@ fn charts() -> Markup {
 fn editor() -> Markup {
     html! {
         p .fine {
-            "The results follow your edits. Ctrl + Space lists the possible keys and values. "
+            "Results update as you type. Ctrl + Space lists the possible keys and values. "
             button #toml .as-link type="button" { "Download the file" }
             " for " code { "edgelag run" } "."
         }

@@ -9,7 +9,7 @@ import { createWorld } from "../playback/world.js";
  */
 export async function showPlayback(panel, { name, text }, ask, options = {}) {
   const { hasFixes = true, ...words } = options;
-  const waiting = h("p", { class: "fine" }, "Repeating a trial and recording one of its keys…");
+  const waiting = h("p", { class: "fine" }, "Rerunning a trial and recording one of its keys…");
   panel.replaceChildren(waiting);
 
   // After each wait, a newer run may have taken the panel.
@@ -25,7 +25,7 @@ export async function showPlayback(panel, { name, text }, ask, options = {}) {
   const why = h("div", { class: "explanation", "aria-live": "polite" });
   panel.replaceChildren(world, why);
 
-  // The map needs the width of its place.
+  // The map needs the width of its container.
   await untilVisible(panel);
   if (!world.isConnected) return;
 

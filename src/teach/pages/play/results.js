@@ -91,7 +91,7 @@ export class Results {
     if (!(await this.showRun(scenario, { ...request, files: ["report.html", "summary.csv"] })))
       return;
     this.wanted = null;
-    setState("finished", this.baseline ? "Results, compared with the previous ones" : "Results");
+    setState("finished", this.baseline ? "Results, compared with the previous run" : "Results");
     this.onFinished(scenario);
   }
 

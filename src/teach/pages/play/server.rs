@@ -130,7 +130,7 @@ async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
-/// The pages at `/` and `/playground`, and answers of the engine at `/answer`.
+/// The pages at `/` and `/playground`, and engine responses at `/answer`.
 async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
     let page = served.pages.at(request.uri().path());
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
@@ -175,7 +175,7 @@ fn response(
     response
 }
 
-/// The answer of the engine. If the page no longer waits for it, this future is dropped, which
+/// The engine's response. If the page no longer waits for it, this future is dropped, which
 /// stops the engine.
 async fn ask(request: Bytes) -> Bytes {
     struct Wanted(Arc<AtomicBool>);

@@ -1,4 +1,4 @@
-// The map of a recording: replicas and caches with the versions that they hold.
+// The map of a recording: replicas and caches with their current versions.
 
 import { fill, s } from "../common/dom.js";
 import { seconds } from "../common/format.js";
@@ -103,7 +103,7 @@ export class LiveMap extends WorldMap {
 
   constructor(host, replay, actions) {
     super(host, replay.pins, {
-      label: "Map of the replicas and caches, with the versions that they hold",
+      label: "Map of the replicas and caches, with their current versions",
       ...actions,
     });
     this.replay = replay;

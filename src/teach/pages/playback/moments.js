@@ -18,14 +18,14 @@ const REASONS = {
   revalidating: "a cache served its expired entry while it fetched a new one",
   coalesced: "the read joined a fetch that had left the replica before the write arrived",
   replica_behind: "the value came from a replica that had not received the write",
-  last_resort: "fetching had failed, so a cache served its expired entry",
+  last_resort: "the fetch failed, so a cache served its expired entry",
   local_cache: "its process still holds the old version in memory",
-  lost_write: "the write was lost with a disk",
+  lost_write: "the write was lost in a disk failure",
   change_stream: "the change had not arrived from the source",
   promotion: "the write was lost when a backup became the primary",
-  wrong_clock: "a wrong clock had given an older write the later time stamp",
+  wrong_clock: "clock skew gave an older write a later timestamp",
   overwritten: "an older change had replaced the newer one",
-  past_read: "it asked for the state of an earlier time",
+  past_read: "it requested an earlier snapshot",
 };
 
 export function versionName(version, isAbsent = false) {
@@ -41,7 +41,7 @@ export function joined(names) {
   return `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
 }
 
-/** Begins a sentence. A name that is no city may be any word, such as `fans`. */
+/** Begins a sentence. A name that is not a city may be any word, such as `fans`. */
 function clientName(replay, location) {
   const { city, name } = replay.recording.locations[location];
   return city ? `A client in ${city}` : `A client at “${name}”`;
@@ -128,7 +128,7 @@ function messageText(replay, messages) {
     case "request":
       return `${sender} asks ${receivers} for the value.`;
     case "answer":
-      if (version === null) return `${sender} refuses the request of ${receivers}.`;
+      if (version === null) return `${sender} rejects the request from ${receivers}.`;
       return `${sender} returns ${value} to ${receivers}.`;
     case "write":
       return `${sender} sends ${value} to ${receivers}.`;
@@ -183,7 +183,7 @@ function* entryMoments(replay, group, entries) {
 
     const isReplaced = entries[index + 1]?.from === until;
     if (expires < until) {
-      yield { at: expires, text: `The entry of the ${store} expires.`, look: "expiry" };
+      yield { at: expires, text: `The entry in the ${store} expires.`, look: "expiry" };
     } else if (until < Math.min(expires, replay.until) && !isReplaced) {
       yield { at: until, text: `The ${store} drops its entry.`, look: "expiry" };
     }
@@ -198,7 +198,7 @@ function* storeMoments(replay) {
 
       for (const [from, until] of outages) {
         yield { at: from, text: `The ${store} goes down.`, look: "fault" };
-        yield { at: until, text: `The ${store} is up again.`, look: "fault" };
+        yield { at: until, text: `The ${store} is back up.`, look: "fault" };
       }
     }
   }
@@ -218,7 +218,7 @@ function takeoverMoments(replay) {
   });
 }
 
-/** How a version came to a location: the stores on its way, and answers that were late. */
+/** How a version came to a location: the stores on its way, and late responses. */
 function wayOfOldVersion(moments, read) {
   const stores = moments.filter(({ version }) => version === read.version);
   const stored = stores.findLast(
@@ -262,7 +262,7 @@ function causesOfLostUpdate(moments, write) {
       ),
     );
 
-  // As messages, the two answers can have the same words.
+  // As messages, the two responses can have the same text.
   const readOf = ({ base, version }) => {
     const moment = base && (answerTo(base) ?? endOf(moments, base));
     if (!moment) return undefined;

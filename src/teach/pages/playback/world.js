@@ -136,7 +136,7 @@ class LiveWorld {
     const where = [recording.case, recording.namespace].filter(Boolean).join(" · ");
     const part = `Key ${recording.key} of ${where}, ${when}`;
 
-    const cut = recording.is_cut ? " The recording ends early, because too much happens." : "";
+    const cut = recording.is_cut ? " The recording ends early: too many events." : "";
     return `${part}: ${stale.length} of ${counted(reads.length, "read")} stale.${cut}`;
   }
 

@@ -44,10 +44,10 @@ enum Grade {
     Wrong,
 }
 
-/// Judges a prediction.
+/// Grades a prediction.
 ///
 /// # Errors
-/// The prediction is no possible answer to the question.
+/// The prediction is not a valid answer to the question.
 pub(crate) fn feedback(guess: &Guess) -> Result<Feedback, RequestError> {
     let lesson = lesson_named(&guess.lesson)?;
     let prediction = guess.prediction;
@@ -75,7 +75,7 @@ fn on_option(options: &[QuizOption], position: f64) -> Option<Feedback> {
     let right = options.iter().find(|it| it.wrong_because.is_none())?;
     Some(Feedback {
         grade: Grade::Wrong,
-        heading: format!("Not right: you predicted “{}”", chosen.text),
+        heading: format!("Incorrect: you predicted “{}”", chosen.text),
         remarks: vec![reason.clone(), format!("The answer: “{}”", right.text)],
         chart: None,
     })

@@ -44,7 +44,7 @@ pub struct Lesson {
     pub thresholds: BTreeMap<String, String>,
     /// A hint for the task.
     pub hint: String,
-    /// What the student has learnt.
+    /// What the student has learned.
     pub summary: String,
     /// Which guarantee the story breaks, and whether the solution restores it.
     pub guarantee: String,

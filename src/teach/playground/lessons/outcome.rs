@@ -33,7 +33,7 @@ pub(crate) struct Outcome {
     chart: Option<Drawing>,
     /// The first lines of `edgelag run`.
     verdict: Vec<String>,
-    /// The closed form of the lesson's figure, if one is known.
+    /// The closed form of the lesson's metric, if one is known.
     formula: Option<FormulaText>,
 }
 
@@ -52,7 +52,7 @@ struct ThresholdLine {
     /// Such as `< 10%`.
     limit: String,
     status: Status,
-    /// The 95% interval if it leaves the threshold undecided; otherwise empty.
+    /// The 95% CI if the threshold is inconclusive; otherwise empty.
     interval: String,
 }
 
@@ -193,7 +193,7 @@ impl ThresholdLine {
             line.interval = interval(metric, value);
         }
 
-        // A threshold for the lesson's own figure must not show it in a second form.
+        // A threshold for the lesson's own metric must not show it in a second form.
         if lesson.result.measures(metric.main_measure()) {
             let estimate = &value.estimate;
             match (lesson.result.reading, estimate.interval) {

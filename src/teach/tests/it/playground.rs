@@ -1,4 +1,4 @@
-//! The engine of the playground: its answers natively, and the same bytes as WebAssembly.
+//! The engine of the playground: its native responses, and the same bytes as WebAssembly.
 
 mod builder;
 mod wasm;
@@ -12,7 +12,7 @@ use snapbox::str;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
-/// The answer of the native engine.
+/// The native engine's response.
 fn ask(request: &Value) -> Value {
     let answer = edgelag_teach::playground::answer(request.to_string().as_bytes());
     serde_json::from_slice(&answer).expect("answers are JSON")
@@ -22,22 +22,22 @@ const QUICKSTART: &str = include_str!("../../../../scenarios/quickstart.toml");
 
 fn items(list: &Value) -> &[Value] {
     list.as_array()
-        .unwrap_or_else(|| panic!("{list} is no list"))
+        .unwrap_or_else(|| panic!("{list} is not a list"))
 }
 
 fn text_of(value: &Value) -> &str {
     value
         .as_str()
-        .unwrap_or_else(|| panic!("{value} is no text"))
+        .unwrap_or_else(|| panic!("{value} is not a string"))
 }
 
 fn library() -> Value {
     serde_json::to_value(edgelag_teach::playground::library()).expect("it is JSON")
 }
 
-/// The part of a text at the place of an error. Places count in UTF-16, as strings of JavaScript do.
+/// The text in an error's span. Spans count UTF-16 code units, like JavaScript strings.
 fn marked_text(text: &str, error: &Value) -> String {
-    let [start, end] = <[usize; 2]>::deserialize(&error["span"]).expect("it has a place");
+    let [start, end] = <[usize; 2]>::deserialize(&error["span"]).expect("it has a span");
     let units: Vec<u16> = text.encode_utf16().collect();
     String::from_utf16_lossy(&units[start..end])
 }

@@ -1,4 +1,4 @@
-//! Recordings of one key: they show what the trace of the trial has, and judge reads as the trial
+//! Recordings of one key: they show what the trace of the trial has, and check reads as the trial
 //! does.
 
 use indoc::indoc;

@@ -4,7 +4,7 @@ import { defineConfig } from "vitest/config";
 export default defineConfig(({ mode }) => ({
   plugins: [
     cloudflareTest({
-      wrangler: { configPath: mode === "mended" ? "wrangler.mended.toml" : "wrangler.toml" },
+      wrangler: { configPath: mode === "fixed" ? "wrangler.fixed.toml" : "wrangler.toml" },
     }),
   ],
 }));

@@ -47,9 +47,7 @@ export function parseOptions(argv) {
 
   const command = argv.slice(end + 1);
   if (command.length === 0 || positionals.length > 0) {
-    throw new Error(
-      "write the command of your suite after `--`, for example: edgelag test -- npm test",
-    );
+    throw new Error("put your test command after `--`, for example: edgelag test -- npm test");
   }
 
   return {

@@ -75,7 +75,7 @@ fn presets_cost_their_machines_in_their_regions() {
     }
 }
 
-/// No preset bills a replica that answers any load, and twice the servers cost twice as much.
+/// No preset bills a replica that serves any load, and twice the servers cost twice as much.
 #[test]
 #[ignore = "slow"]
 fn each_preset_bills_the_servers_that_it_simulates() {
@@ -118,8 +118,8 @@ fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
     let text = format!("{NETWORK}{kv}{SITES}");
     assert_dollars(cost(&summary(&text, &[]), "kv", "servers"), 80.0);
 
-    let warning = "the replica of `kv` in SIN is billed as one server, but answers any load; give it \
-                   a capacity: set `servers` and `service` in the namespace";
+    let warning = "the replica of `kv` in SIN is billed as one server, but has unlimited \
+                   capacity; set `servers` and `service` in the namespace";
     let warns = |text: &str| {
         let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_summary();
         warnings.iter().any(|found| found == warning)

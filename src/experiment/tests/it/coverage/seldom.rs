@@ -76,7 +76,7 @@ fn intervals_of_availability_with_random_faults() {
 }
 
 /// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With
-/// requests and answers lost with probability p, 1 − (1 − p)² of the reads fail.
+/// requests and responses lost with probability p, 1 − (1 − p)² of the reads fail.
 #[test]
 #[ignore = "slow"]
 fn intervals_of_failures_by_lost_messages() {
@@ -145,7 +145,7 @@ fn intervals_of_staleness_with_few_writes() {
     at_least_promised("stale rate, few writes", held);
 }
 
-/// One server with eight places in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 /
+/// One server with eight slots in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 /
 /// (1 − ρ^10) of the requests, one in 1,000, in groups while the queue is full. Ten trials send
 /// 4,000.
 #[test]

@@ -107,8 +107,8 @@ fn intervals_contain_the_values_of_the_formula() {
     assert_covered(text, 5_000, [stale / READS_OF_A_CITY, p99, 2.0 * fetches]);
 }
 
-/// The truth is that of 40 full trials. They have over a hundred times the operations of a sampled
-/// run, so their error is a small part of its interval.
+/// The reference value comes from 40 full trials. They have over a hundred times the operations of
+/// a sampled run, so their error is a small part of its interval.
 #[test]
 #[ignore = "slow: 2,500 trials"]
 fn intervals_contain_the_values_of_full_trials() {

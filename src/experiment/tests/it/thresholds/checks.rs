@@ -238,7 +238,7 @@ fn writes_and_updates_together_are_the_writes() {
 }
 
 /// Paris is near London, and Melbourne near Sydney, but either is more than 16,000 km from the
-/// other city: over 160 ms there and back at the speed of light in fibre.
+/// other location: over 160 ms there and back at the speed of light in fibre.
 #[test]
 fn the_worst_city_counts() {
     let text = r#"trials = 3
@@ -341,7 +341,7 @@ values = ["4s", "30s"]
 }
 
 /// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
-/// (their presets). The slowest system once had "no data" in a run this short, and missed no
+/// (their presets). The slowest system once had "no data" in a run this short, and failed no
 /// threshold.
 #[test]
 #[ignore = "slow"]

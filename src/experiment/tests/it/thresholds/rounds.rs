@@ -81,7 +81,7 @@ fn a_maximum_that_no_trial_can_decide_ends_early() {
     assert!(trials(&cases).iter().all(|&trials| trials <= budget / 8));
 }
 
-/// Two cities, and a hub without users between them. Nine of ten reads come from FRA.
+/// Two locations, and a hub without users between them. Nine of ten reads come from FRA.
 const HUB: &str = r#"trials = 8
 duration = "10s"
 minimize = 'read{location="each"}.mean'
@@ -121,7 +121,7 @@ fn milliseconds(cases: &[Assessment]) -> Vec<f64> {
         .collect()
 }
 
-/// By hand: the slower city waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
+/// By hand: the slower location waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
 /// reader 10, 51 and 90 ms.
 #[test]
 fn the_worst_city_is_the_objective() {
@@ -135,7 +135,8 @@ fn the_worst_city_is_the_objective() {
     assert!(milliseconds(&overall).is_sorted());
 }
 
-/// If SIN is cut off, no case answers both cities. The latency of the other city is no objective.
+/// If SIN is cut off, no case serves both locations. The latency of the other location is no
+/// objective.
 #[test]
 fn a_city_without_answers_leaves_the_objective_unknown() {
     let text = formatdoc! {"

@@ -1,4 +1,4 @@
-//! A threshold is not met by a run that could not have missed it.
+//! A threshold does not pass in a run that could not have failed it.
 
 use indoc::indoc;
 

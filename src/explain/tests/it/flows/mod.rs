@@ -1,3 +1,3 @@
-//! Explanations of broken flows.
+//! Explanations of failed flows.
 
 mod why;

@@ -1,4 +1,4 @@
-//! `why` explains a broken flow: what it records agrees with the counts of the trial, and its story
+//! `why` explains a failed flow: what it records agrees with the counts of the trial, and its story
 //! with the scenario.
 
 use indoc::formatdoc;
@@ -122,7 +122,7 @@ fn typical(text: &str, settings: &[&str]) -> Explained {
     explained.remove(0)
 }
 
-/// A visit breaks from 10 s after the commit of the assets until the old page expires. The page
+/// A visit fails from 10 s after the commit of the assets until the old page expires. The page
 /// commits 5 s after the assets and was cached before that, so this is at most 65 s, plus its way.
 #[test]
 fn an_old_page_needs_assets_that_are_gone() {
@@ -435,7 +435,7 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
     }
 }
 
-/// Of several cases, the first with broken flows is explained, or else the first with stale reads.
+/// Of several cases, the first with failed flows is explained, or else the first with stale reads.
 #[test]
 fn failed_flows_come_before_stale_reads_of_an_earlier_case() {
     for (keep, explained_case) in [("10s", 1), ("2h", 0)] {

@@ -1,6 +1,6 @@
 //! Checks explanations of the published scenarios against exported histories: the read, the newest
-//! version, missed versions and time overdue; the missed write with its start, commit and answer;
-//! and the first later read that returned it. Cache entries, replica answers and acknowledgments,
+//! version, missed versions and time overdue; the missed write with its start, commit and response;
+//! and the first later read that returned it. Cache entries, replica responses and acknowledgments,
 //! purges and outages come from the trace and are not in the history; `known` covers some of them
 //! by hand.
 
@@ -75,7 +75,7 @@ struct Story<'a> {
     explanation: &'a Explanation,
     heading: String,
     sentences: Vec<String>,
-    /// Writes end with the answer to their client.
+    /// Writes end with the response to their client.
     answered: Vec<&'a Row>,
     /// Writes end with their commit.
     committed: Vec<&'a Row>,
@@ -98,7 +98,7 @@ impl Story<'_> {
     fn find_read(&self) -> &Row {
         let begun = self.sentence_with("The read in ");
         let start = between(begun, " began at ", " s");
-        let end = between(begun, "the answer arrived at ", " s.");
+        let end = between(begun, "the response arrived at ", " s.");
 
         let returned = self.sentence_with("It returned ");
         let version = if returned.contains(r#"It returned "not found""#) {
@@ -171,7 +171,7 @@ impl Story<'_> {
         );
         check_writer(wrote, write);
 
-        if let Some((_, rest)) = committed.split_once("received the answer at ") {
+        if let Some((_, rest)) = committed.split_once("received the response at ") {
             let response = self
                 .answered
                 .iter()
@@ -336,7 +336,7 @@ fn seventeen_systems() {
     );
 }
 
-/// The rows of a history. Writes end with the answer to their client or with their commit.
+/// The rows of a history. Writes end with the response to their client or with their commit.
 fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<Row> {
     let mut bytes = Vec::new();
     write_history(

@@ -69,7 +69,7 @@ const CLAIMS: &[Claim] = &[
         },
     },
     Claim {
-        form: "The backup in {new} was promoted at {time}, in location of the primary in {old}.",
+        form: "The backup in {new} was promoted at {time}, replacing the primary in {old}.",
         holds: |witness, said| witness.promoted(said),
     },
     Claim {
@@ -118,7 +118,7 @@ const CLAIMS: &[Claim] = &[
         holds: |witness, said| witness.replied(&Event::stated(said)),
     },
     Claim {
-        form: "The coordinator in {location} returned {version} at {time}, after the answers from \
+        form: "The coordinator in {location} returned {version} at {time}, after responses from \
                {responses}.",
         holds: |witness, said| {
             witness.replied(&Event::stated(said)) && witness.all_answered(said["responses"])
@@ -472,7 +472,8 @@ impl Witness<'_> {
         stated == expected
     }
 
-    /// Also in the answers of the replica, in case the trace lacks a way on which versions arrive.
+    /// Also in the responses of the replica, in case the trace lacks a way on which versions
+    /// arrive.
     fn never_had(&self, location: &str, version: &str) -> bool {
         let number = number_in(version);
         let has_answered = self.steps.iter().any(|step| match step.what {
@@ -510,7 +511,7 @@ impl Witness<'_> {
 
         let stored = self.stored(said["location"]);
         let end = match stored.iter().find(|one| one.number == stated.number) {
-            Some(applied) => format!("applied it only at {}", instant(applied.at)),
+            Some(applied) => format!("did not apply it until {}", instant(applied.at)),
             None => "never applied it".to_owned(),
         };
         has_received && said["end"] == end
@@ -533,8 +534,8 @@ impl Witness<'_> {
             Some("a fault destroyed its disk" | "a fault had destroyed a disk") => {
                 after.loss == Some(Loss::Disk)
             }
-            Some("it copied a primary that had returned empty") => after.loss == Some(Loss::Wipe),
-            Some("that has the later time stamp") => after.version > before.version,
+            Some("it copied a primary that had restarted empty") => after.loss == Some(Loss::Wipe),
+            Some("that version has the later timestamp") => after.version > before.version,
             Some("that older change arrived later") | None => after.loss.is_none(),
             Some(_) => false,
         };
@@ -589,7 +590,7 @@ impl Witness<'_> {
 fn words_of(cause: Cause) -> &'static [&'static str] {
     match cause {
         Cause::Promotion => &["was promoted", "was elected"],
-        Cause::LostWrite => &["destroyed its disk", "destroyed a disk", "returned empty"],
+        Cause::LostWrite => &["destroyed its disk", "destroyed a disk", "restarted empty"],
         Cause::WrongClock => &["a wrong clock"],
         Cause::Overwritten => &["older change"],
         Cause::PastRead => &["Reads ask for the state"],
@@ -710,7 +711,7 @@ fn statements_about_versions_hold_under_any_policy() {
         "never had",
         "went back",
         "cache in",
-        "answers from",
+        "responses from",
         "wrong_clock",
     ];
     assert_property(&scenarios, 150, &expected);

@@ -1,4 +1,4 @@
-//! The property of damaged files. If one line in ten is damaged, a file of any format is refused,
+//! The property of damaged files. If one line in ten is damaged, a file of any format is rejected,
 //! or:
 //!
 //! - each line is read, or reported as skipped;
@@ -290,7 +290,7 @@ fn damage_to_one_line_in_ten_is_harmless_or_reported() {
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
-/// To refuse everything would obey the property, and so would a result in which the test finds
+/// Rejecting everything would obey the property, and so would a result in which the test finds
 /// nothing.
 #[test]
 fn a_log_with_some_foreign_lines_still_gives_its_numbers() {

@@ -35,7 +35,7 @@ fn samples_have_their_quantiles() {
     fragments.assert_eq(stored("calibrate/formats/samples_have_their_quantiles"));
 }
 
-/// Prometheus' answer with the cumulative values of the buckets up to 10 ms, 100 ms and 1 s.
+/// Prometheus' response with the cumulative values of the buckets up to 10 ms, 100 ms and 1 s.
 fn prometheus_histogram([to_10_ms, to_100_ms, all]: [&str; 3]) -> String {
     // Sorted as text, as Prometheus does.
     let buckets = [

@@ -123,7 +123,7 @@ fn hits_in_a_histogram_are_traffic_but_not_the_store() {
         &[
             "\"200/s\"",
             "12000 samples: p50 50ms",
-            "a cache answered 12000",
+            "a cache served 12000",
         ],
     );
 }
@@ -137,7 +137,7 @@ fn the_unit_of_buckets_is_named_or_said_to_be_assumed() {
         (json!({ "__name__": "a_ms_bucket" }), "50", None),
     ] {
         let said = warnings(&[&response(&histogram(&labels, bound, &[0, 60, 120]))]);
-        let unit = said.split_once("buckets; edgelag assumes ");
+        let unit = said.split_once("bucket unit; edgelag assumes ");
         assert_eq!(unit.and_then(|(_, rest)| rest.lines().next()), assumed);
     }
 }

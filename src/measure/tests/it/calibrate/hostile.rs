@@ -8,9 +8,9 @@ use super::{calibrated, try_calibrate};
 #[ignore = "slow"]
 fn a_small_histogram_log_cannot_fill_the_memory() {
     for (intervals, buckets, reason) in [
-        (1, 1 << 26, "unpacks to far more"),
+        (1, 1 << 26, "too large when decompressed"),
         (64, 1 << 20, "too many buckets"),
-        (4000, 20_000, "unpacks to far more"),
+        (4000, 20_000, "too large when decompressed"),
     ] {
         let histogram = hdr_histogram(&vec![2; buckets]);
         let text: String = (0..intervals)

@@ -101,8 +101,8 @@ fn times_of_a_saturated_server_are_refused() {
         refused(&text),
         str![[r#"
 cannot read file: no usable times or requests (format: hey)
-  = note: the server was saturated: after the first requests, all had to wait. Their times are left out. It serves 103/s; measure again with fewer workers
-  = note: a fixed number of workers sent the requests, so their rate is not the users'
+  = note: the server was saturated: after the first requests, all had to wait. Their times are excluded. It serves 103/s; measure again with fewer workers
+  = note: a fixed number of workers sent the requests, so the rate does not reflect user demand
 "#]],
     );
 }
@@ -115,7 +115,7 @@ fn refused(text: &str) -> String {
         .to_string()
 }
 
-/// An answer of Prometheus with these labels and values.
+/// A Prometheus response with these labels and values.
 fn prometheus(series: &[(&str, &str)]) -> String {
     let series: Vec<String> = series
         .iter()
@@ -170,7 +170,7 @@ fn text_in_a_file_adds_no_settings() {
     }
 }
 
-/// Two hosts in Frankfurt, and a place that edgelag does not know.
+/// Two hosts in Frankfurt, and a location that edgelag does not know.
 #[test]
 fn sites_are_unique_and_have_known_locations() {
     let series = [

@@ -107,7 +107,7 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
         let Some(sampled) = full.sampled() else {
             return;
         };
-        // A load that a sample cannot follow must be refused by all alike.
+        // A load that a sample cannot follow must be rejected by all alike.
         let bytes_of = |execution, threads| {
             let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
             trial.map(|trial| Observations { events: 0, ..trial }.to_bytes())

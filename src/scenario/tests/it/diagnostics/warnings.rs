@@ -99,7 +99,7 @@ fn faults_that_hardly_occur_are_reported() {
     assert_text(
         warnings(&random_fault("10/d")),
         str![[r#"
-fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer duration, more trials, or a fixed time with `start`
+fault `rare` occurs about 0.3 times across all trials, so it barely affects the results; set a longer duration, more trials, or a fixed time with `start`
 
 "#]],
     );
@@ -125,11 +125,11 @@ fn clients_that_give_up_before_caches_do_are_reported() {
     assert_text(
         warnings(&clients_with_timeout("500ms")),
         str![[r#"
-clients `users` give up after 500ms, before caches serve expired entries (`stale_if_error`): until an outage is noticed, these wait 1s for the replicas; make the timeout of namespace `store` shorter
+clients `users` time out after 500ms, before caches serve expired entries (`stale_if_error`): until an outage is detected, caches wait 1s for the replicas; shorten the timeout of namespace `store`
 
 "#]],
     );
-    assert!(!warns(&clients_with_timeout("2s"), "give up"));
+    assert!(!warns(&clients_with_timeout("2s"), "time out"));
 }
 
 fn daily_traffic(duration: &str) -> ScenarioText {
@@ -204,12 +204,12 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
 
     assert!(warns(
         &text("ttl = '0s'"),
-        "20 reads a second need 100 ms each"
+        "20 reads per second take 100 ms each"
     ));
     assert_text(
         warnings(&text("ttl = '0s'")),
         str![[r#"
-reads of the same key of `store` wait for one another in edge: the edge cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+reads of the same key of `store` wait for one another in edge: the edge cache does not store values, so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.edge.coalesce = false
 
 "#]],
     );
@@ -231,14 +231,14 @@ fn reads_that_wait_for_unshared_fetches_of_absent_keys_are_reported() {
     assert_text(
         warnings(&absent("negative = false")),
         str![[r#"
-reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.edge.coalesce = false
 
 "#]],
     );
     assert_text(
         warnings(&absent("negative_ttl = '0s'")),
         str![[r#"
-reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.edge.coalesce = false
 
 "#]],
     );
@@ -258,7 +258,7 @@ fn reads_that_wait_for_unshared_fetches_of_an_upper_cache_are_reported() {
     assert_text(
         warnings(&upper("0s")),
         str![[r#"
-reads of the same key of `store` wait for one another in edge: the upper cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.upper.coalesce = false
+reads of the same key of `store` wait for one another in edge: the upper cache does not store values, so they cannot share a fetch, and 20 reads per second take 100 ms each; set namespace.store.cache.upper.coalesce = false
 
 "#]],
     );
@@ -284,7 +284,7 @@ fn few_percentiles_say_little_about_the_mean() {
     assert_text(
         warnings(&service_time("p50 = '12ms', p99 = '80ms'")),
         str![[r#"
-`site.store.service.read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
+`site.store.service.read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean determines server utilization: add `mean`, or else `p90`
 
 "#]],
     );
@@ -292,7 +292,7 @@ fn few_percentiles_say_little_about_the_mean() {
     assert_text(
         warnings(&service_time("p50 = '12ms', p90 = '500ms'")),
         str![[r#"
-`site.store.service.read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
+`site.store.service.read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean determines server utilization: add `mean`, or else `p75`
 offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
 
 "#]],
@@ -301,7 +301,7 @@ offered load exceeds capacity: the load on the servers of origin is 1.03; the qu
     assert_text(
         warnings(&service_time("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
         str![[r#"
-`site.store.service.read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
+`site.store.service.read`: p90 may be anywhere from 12ms to 80ms; add it if the shape matters
 
 "#]],
     );

@@ -85,7 +85,7 @@ fn too_many_combinations_are_refused_before_they_are_built() {
         let errors = errors_of(&format!(
             "{DYNAMODB}namespace.kv.replicas = {{ choose = {choose}, from = {names:?} }}"
         ));
-        let expected = format!("makes {count} cases; the limit is 1000");
+        let expected = format!("produces {count} cases; the limit is 1000");
         assert!(errors.contains(&expected), "{errors}");
     }
 }

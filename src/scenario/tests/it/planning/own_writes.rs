@@ -9,11 +9,12 @@ use edgelag_test_support::lab::{first_history, load, rows, run};
 
 use super::FOUR_CITIES;
 
-/// Four of six cities read from a replica. A write and its answer travel as far as the copy for the
-/// replica does. The replica stores it in 1.75 ms, and the read takes 1 ms. So a reload after 20 ms
-/// misses the write if the replay takes more than 19.25 ms. The preset's log-normal replay (median
-/// 10 ms, σ = 1) does that with probability 1 − Φ(ln 1.925) = 0.26, which gives at most 0.17 in
-/// all. In London and Tokyo, the detour of the read leaves the replica a few milliseconds more.
+/// Four of six locations read from a replica. A write and its response travel as far as the copy
+/// for the replica does. The replica stores it in 1.75 ms, and the read takes 1 ms. So a reload
+/// after 20 ms misses the write if the replay takes more than 19.25 ms. The preset's log-normal
+/// replay (median 10 ms, σ = 1) does that with probability 1 − Φ(ln 1.925) = 0.26, which gives at
+/// most 0.17 in all. In London and Tokyo, the detour of the read leaves the replica a few
+/// milliseconds more.
 #[test]
 #[ignore = "slow"]
 fn a_sixth_of_the_users_miss_their_write_in_their_own_city() {

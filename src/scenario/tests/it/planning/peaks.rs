@@ -161,7 +161,7 @@ fn load_and_limits_are_checked_at_the_peak() {
         [
             "offered load exceeds capacity: the load on the servers of FRA is 1.20 during \
              `peak.sale`; the queue grows as long as this load lasts",
-            "beyond a limit of the system: `kv` has 100 writes/s; the limit is 90/s (the manual)"
+            "system limit violated: `kv` has 100 writes/s; the limit is 90/s (the manual)"
         ]
     );
 }

@@ -198,7 +198,7 @@ fn litefs_commits_a_hundred_writes_a_second() {
     assert!((3.0 * accepted - 1.0).abs() < 4.0 * 0.009, "{accepted}");
 }
 
-/// The proxy of LiteFS waits for 5 s (`DefaultPollTXIDTimeout`), and then answers with an error.
+/// The proxy of LiteFS waits for 5 s (`DefaultPollTXIDTimeout`), and then returns an error.
 #[test]
 fn reads_of_litefs_wait_for_five_seconds_at_most() {
     let found = run(

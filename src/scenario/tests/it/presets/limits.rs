@@ -16,7 +16,7 @@ fn exceeded_on(system: &str, keys: &str, traffic: &str) -> Vec<String> {
     load_with(&text, &settings)
         .warnings()
         .iter()
-        .filter_map(|warning| warning.strip_prefix("beyond a limit of the system: "))
+        .filter_map(|warning| warning.strip_prefix("system limit violated: "))
         .map(str::to_owned)
         .collect()
 }
@@ -89,7 +89,7 @@ fn a_ttl_below_the_minimum_is_warned_of() {
 fn exceeded(scenario: &scenario::Scenario) -> Vec<String> {
     let mut texts = Vec::new();
     for warning in scenario.warnings() {
-        if let Some(text) = warning.strip_prefix("beyond a limit of the system: `kv` has ") {
+        if let Some(text) = warning.strip_prefix("system limit violated: `kv` has ") {
             texts.push(text.split(" (").next().unwrap().to_owned());
         }
     }
@@ -166,7 +166,7 @@ fn presets_respect_their_own_limits() {
         let loaded = load(&cards::workload(preset.name));
         let warnings = loaded.warnings().join("\n");
         assert!(
-            !warnings.contains("beyond a limit"),
+            !warnings.contains("system limit violated"),
             "{}: {warnings}",
             preset.name
         );

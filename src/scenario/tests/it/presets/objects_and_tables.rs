@@ -9,7 +9,7 @@ use edgelag_test_support::lab::{self, Finding};
 use super::{find, load, show};
 
 /// Cloudflare, data location: an object is created near its first user. So with all operations at
-/// home, a read in a city that has objects takes 1 ms of work and no long way.
+/// home, a read in a city that has objects takes 1 ms of work and no long-distance hop.
 #[test]
 fn a_durable_object_lives_near_its_user() {
     let settings = [
@@ -37,7 +37,7 @@ fn share_answered_by_objects(count: u32) -> f64 {
 }
 
 /// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
-/// any number of objects. Of 40,000 reads, the share that one object answers has a standard
+/// any number of objects. Of 40,000 reads, the share that one object serves has a standard
 /// deviation of 0.25 × 0.5%.
 #[test]
 fn the_limit_of_durable_objects_holds_for_each_object() {

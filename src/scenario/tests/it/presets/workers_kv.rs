@@ -1,4 +1,4 @@
-//! Workers KV and KV Instant have the figures that Cloudflare publishes. Unless a test names
+//! Workers KV and KV Instant match the values that Cloudflare publishes. Unless a test names
 //! another source, it is blog.cloudflare.com/workers-kv-instant, 2026-10-01.
 
 use indoc::indoc;
@@ -80,7 +80,7 @@ fn the_tail_also_applies_to_another_workload() {
     assert_near("p99", read_latency(&found, "p99"), 160.0);
 }
 
-/// The city of a client need not be one of the preset's edges.
+/// A client's location need not be one of the preset's edges.
 #[test]
 fn hits_take_their_time_in_every_city() {
     let found = show("workers-kv", &["client.users.at=['CDG']"]);

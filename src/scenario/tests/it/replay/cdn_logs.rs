@@ -1,5 +1,5 @@
-//! Logs of CloudFront and Cloudflare as traces. The logs are made up, in the documented formats, and
-//! the expected operations are read from them by hand.
+//! Logs of CloudFront and Cloudflare as traces. The logs are made up, in the documented formats,
+//! and the expected operations are read from them by hand.
 
 use indoc::formatdoc;
 
@@ -62,7 +62,7 @@ fn cloudflare_line(time: &str, colo: &str, uri: &str) -> String {
     )
 }
 
-/// Six reads of two keys, three in each city. The second read of a key in a city is a hit.
+/// Six reads of two keys, three in each location. The second read of a key in a location is a hit.
 #[test]
 fn a_log_of_cloudfront_is_replayed_with_its_locations() {
     let mut log = CLOUDFRONT_HEADER.to_owned();
@@ -148,31 +148,31 @@ fn what_cannot_be_replayed_is_an_error() {
     for (log, expected) in [
         (
             cloudfront(cloudfront_line(1, "FRA56-P1", "GET", "/a")),
-            "t.csv:4: `FRA` is not a location of the clients; their locations are `LAX`, `SEA`",
+            "t.csv:4: `FRA` is not a client location; the client locations are `LAX`, `SEA`",
         ),
         (
             cloudfront(cloudfront_line(1, "LAX1", "OPTIONS", "/a")),
-            "t.csv:4: `OPTIONS` neither reads nor writes",
+            "t.csv:4: `OPTIONS` is not a read or write method",
         ),
         (
             cloudfront(cloudfront_line(77, "LAX1", "GET", "/a")),
-            "t.csv:4: `2026-01-05 10:00:77` is not a date with a time",
+            "t.csv:4: `2026-01-05 10:00:77` is not a date and time",
         ),
         (
             cloudfront("2026-01-05\t10:00:01\n".to_owned()),
-            "t.csv:4: it does not have the 19 fields of `#Fields`",
+            "t.csv:4: it does not have the 19 tab-separated fields listed in `#Fields`",
         ),
         (
             "#Fields: date time\n".to_owned(),
-            "its `#Fields` lack `cs-uri-stem`",
+            "its `#Fields` line lacks `cs-uri-stem`",
         ),
         (
             "#Version: 1.0\n".to_owned(),
-            "it has no line `#Fields` after `#Version`",
+            "it has no `#Fields` line after `#Version`",
         ),
         (
             cloudflare("{\"Edge"),
-            "t.csv:2: it is not a request of Cloudflare",
+            "t.csv:2: it is not a Cloudflare log entry",
         ),
         (
             cloudflare(&cloudflare_line("7", "LAX", "/a")),

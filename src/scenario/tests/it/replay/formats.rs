@@ -186,7 +186,7 @@ error: `t.csv`: it is a YCSB report, not CSV; it contains no individual operatio
 12 | trace = { file = "t.csv" }
    |         ^^^^^^^^^^^^^^^^^^
    |
-   = help: to simulate the same workload, replace `trace` by mix.ycsb = "A"
+   = help: to simulate the same workload, replace `trace` with mix.ycsb = "A"
 
 "#]],
     );
@@ -257,7 +257,7 @@ error: `t.csv` has 1 row that cannot be replayed
    |         ^^^^^^^^^^^^^^^^^^
    |
    = help: t.csv:4: it has no key
-   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+   = help: fix them, or skip them with --skip-bad-rows (skip_bad_rows = true)
 
 "#]],
     );

@@ -235,7 +235,7 @@ fn run_node_and_resolver(ttl_capped: bool) -> Finding {
     run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
 }
 
-/// A node keeps an answer for 5 s, but no longer than the 30 s of its resolver. A cycle of the
+/// A node keeps a response for 5 s, but no longer than the 30 s of its resolver. A cycle of the
 /// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0% hits. No value is served
 /// later than 30 s after it was fetched; without the cap, it could be 35 s.
 #[test]

@@ -182,7 +182,7 @@ fn a_restart_by_a_fault_leaves_caches_empty() {
 
 /// The seconds by which a trial starts before its measurement, with these lines for the clients and
 /// these fields for the edge caches. The TTL is 60 s.
-fn lead(clients: &str, cache: &str, more: &str) -> f64 {
+fn settling_time(clients: &str, cache: &str, more: &str) -> f64 {
     let text = formatdoc! {"
         duration = '100s'
         locations.edges = ['FRA', 'SIN']
@@ -223,7 +223,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
         namespace = 'large'
         arrivals.poisson = '0.05/s'"};
 
-    assert!(lead(poisson, small, "") < 5.0);
+    assert!(settling_time(poisson, small, "") < 5.0);
     for (clients, cache, more) in [
         (poisson, "bytes = '2MB'", large),
         (poisson, small, "keys.at_home = 0.99"),
@@ -232,7 +232,7 @@ fn only_plain_reads_through_lru_caches_start_later() {
         ("arrivals.closed={clients=2,think='1ms'}", small, ""),
     ] {
         assert!(
-            lead(clients, cache, more) > 60.0,
+            settling_time(clients, cache, more) > 60.0,
             "{clients} {cache} {more}"
         );
     }

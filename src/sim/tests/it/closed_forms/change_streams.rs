@@ -86,7 +86,7 @@ fn a_cache_adds_its_age_to_the_lag() {
     assert_stale(&text, (stale_misses + stale_hits) / (1.0 + READS * ttl));
 }
 
-/// The lags of a chain add up. Reads are judged by the first commit.
+/// The lags of a chain add up. Reads are checked against the first commit.
 #[test]
 #[ignore = "slow"]
 fn lags_add_up_along_a_chain() {

@@ -24,8 +24,8 @@ fn the_cost_of_misses_matches_the_closed_form() {
     }
 }
 
-/// Half of 100 reads a second find a value of 1 kB. The answers take an exponential time with mean
-/// 10 ms, and a share of 1 − e^(−2) arrives within the timeout. Nothing else is billed.
+/// Half of 100 reads a second find a value of 1 kB. The responses take an exponential time with
+/// mean 10 ms, and a share of 1 − e^(−2) arrives within the timeout. Nothing else is billed.
 #[test]
 #[ignore = "slow"]
 fn only_answers_with_values_have_bytes() {

@@ -7,10 +7,10 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// Answers take an exponential time with mean 10 ms. Requests time out after 20 ms, with up to
-/// three immediate attempts; late answers are ignored. An operation fails with probability q³, q =
-/// exp(−2), after 1 + q + q² attempts on average. Answers take 9.85… ms from the first start (entry
-/// E5).
+/// Responses take an exponential time with mean 10 ms. Requests time out after 20 ms, with up to
+/// three immediate attempts; late responses are ignored. An operation fails with probability q³, q
+/// = exp(−2), after 1 + q + q² attempts on average. Responses take 9.85… ms from the first start
+/// (entry E5).
 #[test]
 #[ignore = "slow"]
 fn requests_time_out_and_are_retried() {
@@ -31,7 +31,7 @@ fn clients_time_out_and_retry() {
 
 const RETRYING: &str = "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
 
-/// The answers of a single replica take an exponential time with mean 10 ms.
+/// The responses of a single replica take an exponential time with mean 10 ms.
 fn random_responses(warmup: &str, duration: &str) -> ScenarioText {
     scenario()
         .seed(4)
@@ -57,7 +57,7 @@ fn assert_retries(text: &ScenarioText) {
     );
 }
 
-/// Answers take 10 ms on average, so none of 1,000 operations is repeated after 250 ms. This only
+/// Responses take 10 ms on average, so none of 1,000 operations is repeated after 250 ms. This only
 /// shows that the share is below 1 − 0.05^(1/1000) = 0.3%.
 #[test]
 fn retries_that_never_occurred_have_an_upper_bound() {
@@ -143,7 +143,7 @@ fn a_quota_limits_reads_and_writes_of_each_partition() {
     agrees("writes", found.availability("write"), 25.0 / 30.0);
 }
 
-/// Answers take an exponential time X with mean 10 ms. After d = 10 ms the client sends a hedged
+/// Responses take an exponential time X with mean 10 ms. After d = 10 ms the client sends a hedged
 /// read, which takes Y. The mean of min(X, d + Y) is 1 − exp(−1) + exp(−1)/2 in units of d, and
 /// exp(−1) of the reads are hedged. Both times are independent, as their messages are.
 #[test]
@@ -165,7 +165,7 @@ fn hedging_after_a_fixed_time_shortens_reads() {
 /// Hedging after a measured quantile: d is the 0.95-quantile of min(X, d + Y). Up to d this equals
 /// X, so d = 10 ln 20 ms, and one read in twenty is hedged. Beyond d, min(X, d + Y) exceeds t with
 /// probability exp(−(2t − d)/10), so the 0.99-quantile is (d + 10 ln 100)/2 = 38.0 ms instead of 10
-/// ln 100 = 46.1 ms. A quantile q estimated from n answers has a standard deviation of √(q(1 −
+/// ln 100 = 46.1 ms. A quantile q estimated from n responses has a standard deviation of √(q(1 −
 /// q)/n) and is slightly low, because hedging removes longer times. At the end of the warm-up n is
 /// 25,000.
 #[test]

@@ -109,7 +109,7 @@ fn remote_reads(seed: u32, duration: &str) -> ScenarioText {
         .clients("users", "here", "arrivals.poisson = '20/s'")
 }
 
-/// Requests and answers are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
+/// Requests and responses are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
 /// fail: they would be resent after 200 ms, but time out after 100 ms.
 #[test]
 fn a_lossy_link_loses_requests_and_answers() {
@@ -133,7 +133,8 @@ fn connections_resend_lost_requests_and_answers() {
     agrees("latency", millis(found.read("latency", "mean")), 70.0);
 }
 
-/// Only answers are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45 ms.
+/// Only responses are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45
+/// ms.
 #[test]
 #[ignore = "slow"]
 fn a_link_with_slow_requests_and_lossy_answers() {
@@ -215,7 +216,7 @@ fn the_largest_surge_counts() {
     assert!(surge.value > 1.4, "{surge:?}");
 }
 
-/// A fault that only delays answers. The busiest slice has 50% more requests than the mean, but
+/// A fault that only delays responses. The busiest slice has 50% more requests than the mean, but
 /// not more than the busiest slice before the fault.
 #[test]
 fn a_fault_without_extra_requests_causes_no_surge() {
@@ -238,7 +239,7 @@ fn a_fault_without_extra_requests_causes_no_surge() {
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. Thresholds on recovery are missed, and the
+/// before the fault and stale ever after, in each trial. Thresholds on recovery fail, and the
 /// median is beyond the end of the trial.
 #[test]
 fn a_threshold_on_recovery_is_missed_without_recovery() {

@@ -136,7 +136,7 @@ fn additions_win_over_concurrent_removals() {
 
 /// A user writes at the left replica and reads at the right after an exponential time with mean
 /// 1 s. It misses its write with probability 1 − exp(−δ/1 s). Guarantees about the order of writes
-/// are not judged.
+/// are not checked.
 #[test]
 #[ignore = "slow"]
 fn users_miss_their_writes_at_another_replica() {

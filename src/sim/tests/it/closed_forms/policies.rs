@@ -137,7 +137,7 @@ fn five_sites(replicas: &str, policy: &str) -> ScenarioText {
 }
 
 /// Round trips from the leader are 0, 11, 69, 78 and 139 ms. A write commits with the third of
-/// five, to the nanosecond. The client is at the leader, so it gets its answer at the
+/// five, to the nanosecond. The client is at the leader, so it gets its response at the
 /// same time.
 #[test]
 fn the_leader_of_a_log_waits_for_a_majority() {
@@ -253,7 +253,7 @@ fn all_reads_at_the_leader_share_its_confirmations() {
     agrees_in_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
 }
 
-/// After half a second without an answer, the next read repeats the request. The answer to the
+/// After half a second without a response, the next read repeats the request. The response to the
 /// first request still ends the confirmation, so no read takes longer than two confirmations of
 /// 600 ms.
 #[test]

@@ -18,7 +18,7 @@ use edgelag_test_support::scenario_text::ScenarioText;
 
 use super::edge_and_origin;
 
-/// A purge takes 250 ms of network delay from the origin. Requests and answers take no time.
+/// A purge takes 250 ms of network delay from the origin. Requests and responses take no time.
 const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \
                        request = '250ms' } }]";
 

@@ -33,8 +33,8 @@ impl StalenessWindow {
     }
 }
 
-/// Asserts that the truth lies in the interval, widened to twice its size, and that the interval is
-/// narrow enough to tell.
+/// Asserts that the true value lies in the interval, widened to twice its size, and that the
+/// interval is narrow enough to tell.
 #[track_caller]
 fn assert_covers(estimate: Estimate, true_value: f64) {
     let (low, high) = estimate.interval.expect("there are enough writes");
@@ -54,7 +54,7 @@ fn assert_up_to(estimate: Estimate, least: f64, most: f64) {
     assert_eq!(estimate.interval.unwrap().0, estimate.value);
 }
 
-/// Asserts a time that may be longer in truth, and whose interval says so.
+/// Asserts a time that may actually be longer, and whose interval says so.
 #[track_caller]
 fn assert_at_least(estimate: Estimate, least: f64, most: f64) {
     assert!((least..=most).contains(&estimate.value), "{estimate:?}");
@@ -346,7 +346,7 @@ fn replicated(replication: &str, fault: &str) -> StalenessWindow {
 
 const TOKYO_IS_CUT_OFF: &str = "what.partition.at = 'NRT', start = '20s'";
 
-/// Tokyo lacks all writes for 20 s. Behind a majority quorum it refuses reads; as a backup it
+/// Tokyo lacks all writes for 20 s. Behind a majority quorum it rejects reads; as a backup it
 /// answers them.
 #[test]
 fn a_location_is_not_stale_while_it_refuses_reads() {

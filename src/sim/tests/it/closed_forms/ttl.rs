@@ -91,7 +91,7 @@ fn one_in_three_regular_reads_misses() {
     assert!((found.read("hit_ratio", "rate").value - 2.0 / 3.0).abs() < 1e-12);
 }
 
-/// With a TTL of 0, coalesced reads of a key cannot share an answer. Each fetch takes D = 0.1 s,
+/// With a TTL of 0, coalesced reads of a key cannot share a response. Each fetch takes D = 0.1 s,
 /// and the next one begins when it ends: an M/D/1 queue with λ = 5, in which a read takes D +
 /// λD²/(2(1 − λD)) = 0.15 s. Each fetch begins after its read, so no read is stale.
 #[test]

@@ -206,7 +206,7 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
     }
 }
 
-/// `n1` is down, and no coordinator notices it. Reads that ask it have no answer after 50 ms and
+/// `n1` is down, and no coordinator notices it. Reads that ask it have no response after 50 ms and
 /// ask another replica, as with `speculative_retry` in Cassandra. A third of the reads at one
 /// random replica take 60 ms instead of 10 ms. Half of the reads with LOCAL_QUORUM at `n2` ask
 /// `n1`, too, and then `n3`: 50 ms, and 10 ms between nodes. The others ask `n3` at once.
@@ -290,7 +290,7 @@ fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
 
 /// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s
 /// expires, and again after the outage. Requests that begin less than the timeout of 500 ms before
-/// that also get an answer.
+/// that also get a response.
 #[test]
 fn a_leader_without_a_majority_answers_until_its_lease_ends() {
     let text = scenario()

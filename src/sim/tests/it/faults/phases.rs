@@ -1,5 +1,5 @@
-//! Results before, during and after faults and peaks; the peak load; the longest time without an
-//! answer. `thresholds::incidents` checks the figures that thresholds select from these results.
+//! Results before, during and after faults and peaks; the peak load; the longest time without a
+//! response. `thresholds::incidents` checks the metrics that thresholds select from these results.
 
 use indoc::{formatdoc, indoc};
 

@@ -95,8 +95,8 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
     assert_eq!(trial.egress[0], (99 + 160) * 1_000);
 }
 
-/// The same for answers to clients elsewhere, which time out. In the second before the failure nine
-/// values leave, and part of a tenth.
+/// The same for responses to clients elsewhere, which time out. In the second before the failure
+/// nine values leave, and part of a tenth.
 #[test]
 fn remote_clients_get_no_value_from_a_failed_link() {
     let text = scenario()

@@ -32,12 +32,12 @@ pub(super) fn begun(trial: &Observations) -> u64 {
     last_flow(trial).outcomes().count()
 }
 
-/// How many of the last flow broke for this cause.
+/// How many of the last flow failed for this cause.
 pub(super) fn failed(trial: &Observations, cause: FlowFailure) -> u64 {
     last_flow(trial).outcomes().failed[cause as usize]
 }
 
-/// How many of the last flow broke for any cause.
+/// How many of the last flow failed for any cause.
 pub(super) fn all_failed(trial: &Observations) -> u64 {
     last_flow(trial).outcomes().all_failed()
 }

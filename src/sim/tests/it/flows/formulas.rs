@@ -1,4 +1,4 @@
-//! Flows whose broken share is known from a formula.
+//! Flows whose failure rate is known from a formula.
 
 use indoc::{formatdoc, indoc};
 
@@ -95,7 +95,7 @@ fn a_deleted_file_breaks_the_views_of_old_pages() {
 }
 
 /// A new token meets an old set of keys in a cache. Nothing
-/// breaks if the verifier fetches the set for an unknown id.
+/// fails if the verifier fetches the set for an unknown id.
 #[test]
 #[ignore = "slow"]
 fn a_rotated_key_is_missed_unless_it_is_named() {
@@ -212,7 +212,7 @@ fn assert_missed_writes(trials: &[Observations], expected: f64) {
     });
 }
 
-/// A flow breaks if the lag outlasts its last attempt, and needs j retries if the write arrives
+/// A flow fails if the lag outlasts its last attempt, and needs j retries if the write arrives
 /// between two attempts.
 #[test]
 fn retries_outlast_the_lag() {

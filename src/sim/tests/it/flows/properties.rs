@@ -42,7 +42,7 @@ fn operations_of(sample: &Sample) -> Observations {
     }
 }
 
-/// Asserts that the same operations got the same answers at the same times.
+/// Asserts that the same operations got the same responses at the same times.
 #[track_caller]
 fn assert_same_operations(one: &Sample, other: &Sample) {
     let one = operations_of(one);

@@ -4,7 +4,7 @@ use edgelag_model::case::FlowFailure;
 use edgelag_test_support::fixtures::flows::client;
 use edgelag_test_support::lab;
 
-/// The share of the last client's flows that break for a cause. `more` has further tables.
+/// The share of the last client's flows that fail for a cause. `more` has further tables.
 fn share(cause: FlowFailure, keys: u32, more: &str) -> f64 {
     let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
     let text = format!(

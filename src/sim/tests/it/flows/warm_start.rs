@@ -4,7 +4,7 @@ use indoc::{formatdoc, indoc};
 
 use edgelag_test_support::lab;
 
-/// The share of broken visits over short trials, in which the start decides.
+/// The share of failed visits over short trials, in which the start decides.
 fn failed_share(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
     let text = formatdoc! {"
         duration = '3min'
@@ -32,7 +32,7 @@ fn namespace(name: &str, keys: u32) -> String {
 }
 
 /// All messages take no time, so the visitor who fills one entry fills the other in the same
-/// instant, and no change can come between. With independent ages, 30% would break.
+/// instant, and no change can come between. With independent ages, 30% would fail.
 #[test]
 #[ignore = "slow"]
 fn keys_that_are_only_read_together_never_mix() {

@@ -242,7 +242,7 @@ fn probes_do_not_use_quotas() {
 }
 
 /// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to
-/// 30 s. The first probe finds the store down and needs its own fetch. It gets an answer only if
+/// 30 s. The first probe finds the store down and needs its own fetch. It gets a response only if
 /// the cache may serve stale entries after errors.
 #[test]
 fn probes_get_stale_entries_after_errors_as_readers_do() {

@@ -26,8 +26,8 @@ fn with_purges(sample: &Sample, settings: &str) -> Sample {
 /// With leases, a cache holds no value that was read before the arrival of a purge, and the only
 /// store has a write when it commits. A hit therefore misses a write for at most the time of a
 /// purge: half the round trip, one jitter and the purge delay. A coalesced read also misses commits
-/// during the way of the answer: half the round trip and two jitters, within the origin and to the
-/// edge.
+/// during the way of the response: half the round trip and two jitters, within the origin and to
+/// the edge.
 #[test]
 #[ignore = "slow"]
 fn reads_with_leases_are_overdue_by_at_most_a_purge() {

@@ -1,4 +1,4 @@
-//! A namespace with its own location and clients changes no figure of another namespace: random
+//! A namespace with its own location and clients changes no metric of another namespace: random
 //! draws follow from names, not from positions.
 
 use edgelag_experiment::{self as experiment, Row};

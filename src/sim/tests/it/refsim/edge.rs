@@ -49,9 +49,10 @@ impl EdgeStore {
 /// TTL 0 without coalescing and a strict quorum: never stale.
 ///
 /// ```json
-/// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20, "zipf": 0.8,
-/// "ttl_ms": 0, "d_up": {"exp": 20}, "d_down": {"exp": 20}, "store": {"n": 3, "w": 2, "r": 2, "read": "quorum",
-/// "rep_out": {"exp": 10}, "rep_back": {"exp": 10}}, "warmup_ms": 10000.0, "duration_ms": 300000.0}
+/// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20,
+/// "zipf": 0.8, "ttl_ms": 0, "d_up": {"exp": 20}, "d_down": {"exp": 20}, "store": {"n": 3, "w": 2,
+/// "r": 2, "read": "quorum", "rep_out": {"exp": 10}, "rep_back": {"exp": 10}}, "warmup_ms":
+/// 10000.0, "duration_ms": 300000.0}
 /// ```
 #[test]
 fn ttl0_strict_own_fetches() {
@@ -90,9 +91,10 @@ fn ttl0_strict_own_fetches() {
 /// is 0. Here it must be longer.
 ///
 /// ```json
-/// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20, "zipf": 0.8, "ttl_ms": 0,
-/// "d_up": {"exp": 20}, "d_down": {"exp": 20}, "store": {"n": 3, "w": 2, "r": 2, "read": "quorum",
-/// "rep_out": {"exp": 10}, "rep_back": {"exp": 10}}, "warmup_ms": 10000.0, "duration_ms": 1000000.0}
+/// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20, "zipf": 0.8,
+/// "ttl_ms": 0, "d_up": {"exp": 20}, "d_down": {"exp": 20}, "store": {"n": 3, "w": 2, "r": 2,
+/// "read": "quorum", "rep_out": {"exp": 10}, "rep_back": {"exp": 10}}, "warmup_ms": 10000.0,
+/// "duration_ms": 1000000.0}
 /// ```
 #[test]
 #[ignore = "slow"]
@@ -136,10 +138,10 @@ fn ttl0_strict_coalesced() {
 /// One key, one edge and a partial quorum, so that a fetched value may already be stale.
 ///
 /// ```json
-/// {"model": "edge", "edges": 1, "read_rate": 5, "write_rate": 0.5, "ttl_ms": 5000, "d_up": {"lognormal":
-/// [40, 0.3]}, "d_down": {"lognormal": [40, 0.3]}, "store": {"n": 3, "w": 1, "r": 1, "read": "quorum",
-/// "rep_out": {"lognormal": [30, 1.0]}, "rep_back": {"lognormal": [30, 0.5]}}, "warmup_ms": 100000.0,
-/// "duration_ms": 20000000.0}
+/// {"model": "edge", "edges": 1, "read_rate": 5, "write_rate": 0.5, "ttl_ms": 5000, "d_up":
+/// {"lognormal": [40, 0.3]}, "d_down": {"lognormal": [40, 0.3]}, "store": {"n": 3, "w": 1, "r": 1,
+/// "read": "quorum", "rep_out": {"lognormal": [30, 1.0]}, "rep_back": {"lognormal": [30, 0.5]}},
+/// "warmup_ms": 100000.0, "duration_ms": 20000000.0}
 /// ```
 #[test]
 #[ignore = "slow"]
@@ -186,10 +188,10 @@ fn ttl5s_partial_one_key() {
 /// Many keys of Zipf popularity at three edges.
 ///
 /// ```json
-/// {"model": "edge", "edges": 3, "read_rate": 50, "write_rate": 5, "keys": 200, "zipf": 0.9, "ttl_ms":
-/// 30000, "d_up": {"lognormal": [20, 0.3]}, "d_down": {"lognormal": [20, 0.3]}, "store": {"n": 3, "w": 2,
-/// "r": 1, "read": "quorum", "rep_out": {"lognormal": [15, 0.4]}, "rep_back": {"lognormal": [15, 0.4]}},
-/// "warmup_ms": 100000.0, "duration_ms": 1500000.0}
+/// {"model": "edge", "edges": 3, "read_rate": 50, "write_rate": 5, "keys": 200, "zipf": 0.9,
+/// "ttl_ms": 30000, "d_up": {"lognormal": [20, 0.3]}, "d_down": {"lognormal": [20, 0.3]}, "store":
+/// {"n": 3, "w": 2, "r": 1, "read": "quorum", "rep_out": {"lognormal": [15, 0.4]}, "rep_back":
+/// {"lognormal": [15, 0.4]}}, "warmup_ms": 100000.0, "duration_ms": 1500000.0}
 /// ```
 #[test]
 #[ignore = "slow"]
@@ -233,12 +235,13 @@ fn ttl30s_zipf_three_edges() {
     compares("ttl30s-zipf-three-edges", &found, &recorded);
 }
 
-/// Slow fetches without coalescing: an older answer may overwrite a newer one.
+/// Slow fetches without coalescing: an older response may overwrite a newer one.
 ///
 /// ```json
-/// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 10, "write_rate": 1, "keys": 10, "ttl_ms":
-/// 2000, "d_up": {"exp": 200}, "d_down": {"exp": 200}, "store": {"n": 3, "w": 1, "r": 2, "read": "quorum",
-/// "rep_out": {"exp": 50}, "rep_back": {"exp": 20}}, "warmup_ms": 10000.0, "duration_ms": 4000000.0}
+/// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 10, "write_rate": 1, "keys": 10,
+/// "ttl_ms": 2000, "d_up": {"exp": 200}, "d_down": {"exp": 200}, "store": {"n": 3, "w": 1, "r": 2,
+/// "read": "quorum", "rep_out": {"exp": 50}, "rep_back": {"exp": 20}}, "warmup_ms": 10000.0,
+/// "duration_ms": 4000000.0}
 /// ```
 #[test]
 #[ignore = "slow"]
@@ -284,10 +287,10 @@ fn ttl2s_slow_origin_own_fetches() {
 /// Five replicas, uniformly distributed delays, and coalesced fetches.
 ///
 /// ```json
-/// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 4, "keys": 8, "zipf": 1.1, "ttl_ms": 1000,
-/// "d_up": {"uniform": [10, 90]}, "d_down": {"uniform": [10, 90]}, "store": {"n": 5, "w": 3, "r": 2,
-/// "read": "quorum", "rep_out": {"exp": 40}, "rep_back": {"uniform": [5, 25]}}, "warmup_ms": 10000.0,
-/// "duration_ms": 2000000.0}
+/// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 4, "keys": 8, "zipf": 1.1,
+/// "ttl_ms": 1000, "d_up": {"uniform": [10, 90]}, "d_down": {"uniform": [10, 90]}, "store": {"n":
+/// 5, "w": 3, "r": 2, "read": "quorum", "rep_out": {"exp": 40}, "rep_back": {"uniform": [5, 25]}},
+/// "warmup_ms": 10000.0, "duration_ms": 2000000.0}
 /// ```
 #[test]
 #[ignore = "slow"]

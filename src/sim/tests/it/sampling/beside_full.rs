@@ -1,4 +1,4 @@
-//! Samples beside full runs: every figure of the answer agrees, in 30 scenarios that are sampled
+//! Samples beside full runs: every metric of the summary agrees, in 30 scenarios that are sampled
 //! with a tenth of their work. The scenarios are in `beside_full.toml`.
 
 use std::fmt;
@@ -23,12 +23,12 @@ const SAMPLED_SHARE: f64 = 0.1;
 const MOST_EXCESS: f64 = 1.5;
 /// A difference of this many joint margins is no chance: it has over five standard errors.
 const GROSS: f64 = 2.5;
-/// About this many figures miss together, such as the hits of a run, of a phase and of a city.
+/// About this many metrics miss together, such as the hits of a run, of a phase and of a location.
 const RELATED_METRICS: f64 = 3.0;
 /// A maximum that is not shown as "at least" may be too low by this share.
 const SLACK_OF_MAXIMA: f64 = 0.2;
 
-/// One figure of one scenario.
+/// One metric of one scenario.
 struct Pair {
     name: String,
     full: MetricValue,
@@ -65,7 +65,7 @@ impl fmt::Display for Pair {
     }
 }
 
-/// What the answer claims about the truth: an interval, or for a maximum what it leaves open.
+/// What the summary claims about the true value: an interval, or for a maximum what it leaves open.
 fn range(value: &MetricValue) -> RangeInclusive<f64> {
     match value.estimate.interval {
         Some((low, high)) => low..=high,
@@ -73,7 +73,7 @@ fn range(value: &MetricValue) -> RangeInclusive<f64> {
     }
 }
 
-/// Each figure for the whole run, for each phase, and for the last city of the first clients.
+/// Each metric for the whole run, for each phase, and for the last location of the first clients.
 fn selections(case: &Case) -> Vec<(String, Selection)> {
     let last = case.populations[0]
         .at

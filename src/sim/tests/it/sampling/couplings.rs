@@ -1,4 +1,5 @@
-//! Features that couple keys: a sample makes up for the absent ones, or is refused with the reason.
+//! Features that couple keys: a sample makes up for the absent ones, or is rejected with the
+//! reason.
 
 use indoc::formatdoc;
 
@@ -136,7 +137,7 @@ fn caches_that_depend_on_the_next_miss_are_refused() {
     for eviction in ["lfu", "sieve"] {
         let cache = format!(r#"entries = 10_000, eviction = "{eviction}""#);
         let error = error_of(&format!("sample = 100_000\n{}", limited(&cache)));
-        assert_has(&error, &["the very next miss of any key", "the obstacle"]);
+        assert_has(&error, &["the very next miss of any key", "caused by this"]);
     }
 }
 
@@ -146,7 +147,7 @@ fn consensus_with_much_jitter_beside_its_delays_is_refused() {
     let far = log(r#"consensus.leader = "FRA""#);
     let near = far.replace(r#""IAD", "SIN""#, r#""AMS", "LHR""#);
     let error = error_of(&format!("sample = 6_000\n{near}"));
-    assert_has(&error, &["jitter is large beside their delay"]);
+    assert_has(&error, &["high jitter relative to their delay"]);
 }
 
 /// A million operations a second, with further lines for the namespace and the clients.
@@ -195,8 +196,8 @@ fn a_sample_with_an_obstacle_is_refused_with_its_location_and_a_fix() {
     assert_has(
         &error_of(&large(SAMPLED_HOUR, ETCD, "")),
         &[
-            "cannot be sampled: namespace `kv` lets the reads of all keys share confirmations",
-            "------------ the obstacle",
+            "cannot be sampled: namespace `kv` batches leader confirmations across all keys",
+            "------------ caused by this",
             r#"help: set `reads = "lease"`; reads stay fresh, but save one to two round trips"#,
         ],
     );
@@ -207,7 +208,7 @@ fn a_sample_with_an_obstacle_is_refused_with_its_location_and_a_fix() {
 fn assert_obstacle(scenario: fn(&str) -> String, allowed: &str, refused: &str, reason: &str) {
     let allowed = scenario(allowed);
     assert!(load(&allowed).cases[0].sample.is_some(), "{allowed}");
-    assert_has(&error_of(&scenario(refused)), &[reason, "the obstacle"]);
+    assert_has(&error_of(&scenario(refused)), &[reason, "caused by this"]);
 }
 
 fn past_reads(age: &str) -> String {
@@ -261,7 +262,7 @@ fn a_long_run_says_why_it_is_not_sampled() {
         &[
             "each trial simulates 6e8 operations, because the traffic cannot be sampled",
             "(`namespace.kv.replication.consensus.reads`)",
-            "a shorter `duration` keeps hits and stale reads",
+            "a shorter `duration` preserves the hit ratio and stale read rate",
         ],
     );
     assert!(!warnings(r#"duration = "10s""#).contains("sampled"));
@@ -271,7 +272,7 @@ fn a_long_run_says_why_it_is_not_sampled() {
         &error_of(&large(r#"duration = "24h""#, ETCD, "")),
         &[
             "the run would have 1.7e11 operations",
-            "the obstacle",
+            "caused by this",
             "help: the traffic cannot be sampled: namespace `kv`",
             "lower rates would change hits and stale reads",
         ],
@@ -296,7 +297,7 @@ fn a_sample_that_is_far_too_large_says_why() {
     let small_cache = warnings_of(&large(SAMPLED_HOUR, &namespace, ""));
     assert_has(
         &small_cache,
-        &["so small that one key can stand for at most 1 "],
+        &["so small that one key can represent at most 1 "],
     );
 
     let plain = warnings_of(&large(SAMPLED_HOUR, QUORUM, ""));

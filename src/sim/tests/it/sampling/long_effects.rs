@@ -167,7 +167,7 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
     }
 }
 
-/// One read in ten is slower than the 90th percentile. Each city needs 100 reads to know that.
+/// One read in ten is slower than the 90th percentile. Each location needs 100 reads to know that.
 #[test]
 #[ignore = "slow"]
 fn each_city_has_enough_reads_to_learn_when_to_hedge() {
@@ -210,5 +210,8 @@ fn caches_that_stay_in_step_get_a_warning() {
 
     assert_eq!(warnings(restarted), "");
     let in_step = warnings(&format!("{restarted}require = ['staleness.p50 < 4s']"));
-    assert!(in_step.contains("`staleness` can be too long"), "{in_step}");
+    assert!(
+        in_step.contains("`staleness` may be overestimated"),
+        "{in_step}"
+    );
 }

@@ -1,4 +1,4 @@
-//! Weighted samples of large traffic: beside full runs, beside formulas, and what they refuse.
+//! Weighted samples of large traffic: beside full runs, beside formulas, and what they reject.
 
 mod beside_full;
 mod couplings;

@@ -6,7 +6,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Band, Case, Sample};
 use edgelag_test_support::lab::{load, load_with, run, try_load};
 
-/// A million operations a second over 300 cities and 100 million keys, for a day.
+/// A million operations a second over 300 locations and 100 million keys, for a day.
 const PLANET: &str = r#"
 trials = 5
 duration = "24h"

@@ -6,7 +6,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{NamespaceTally, Observations};
 use edgelag_test_support::generator::Scenarios;
 
-/// The counts from which the figures of the answer follow.
+/// The counts from which the summary's metrics are derived.
 fn totals(tally: &NamespaceTally) -> [(&'static str, f64); 10] {
     let reads = tally.all.op(OpKind::Read);
     let failed: u64 = reads.failed.iter().sum();

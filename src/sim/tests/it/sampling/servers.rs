@@ -364,7 +364,7 @@ fn behind_caches(sample: &str) -> Finding {
     ))
 }
 
-/// Asserts that a figure of a sample lies within twice the joint margin of that of a full run.
+/// Asserts that a metric of a sample lies within twice the joint margin of that of a full run.
 #[track_caller]
 fn assert_alike(what: &str, sampled: Estimate, full: Estimate) {
     let joint = margin(sampled).hypot(margin(full));

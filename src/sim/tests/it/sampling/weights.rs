@@ -66,7 +66,7 @@ fn assert_same(found: &Observations, expected: &Observations, what: &str) {
     panic!("{what}: {differing:#?}");
 }
 
-/// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it has met to `seen`.
+/// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it finds to `seen`.
 fn assert_weights_repeat_counts(case: &Case, seen: &mut BTreeSet<&'static str>) {
     let runs = [1, 3, 0].map(|weight| with_weight(case, weight));
     let [Some(once), Some(thrice), Some(never)] = runs else {
@@ -403,14 +403,14 @@ fn refusal_of(text: &str) -> String {
 fn more_operations_than_counts_hold_are_refused() {
     let long = refusal_of(&huge_traffic("48h"));
     assert!(
-        long.contains("a trial would stand for 1.7e15 operations; at most 1e15 can be counted"),
+        long.contains("a trial would represent 1.7e15 operations; at most 1e15 can be counted"),
         "{long}"
     );
 
     let many = refusal_of(&huge_traffic("24h").replace("trials = 1", "trials = 2_000"));
     assert!(
         many.contains(
-            "the trials of a case would stand for 1.7e18 operations; at most 1e18 can be counted"
+            "the trials of a case would represent 1.7e18 operations; at most 1e18 can be counted"
         ),
         "{many}"
     );

@@ -130,8 +130,9 @@ fn a_catch_up_rescues_no_lagging_write() {
     assert_close(value(&text, "lost_writes"), 0.3);
 }
 
-/// From 30 s on, `b` stores 12.5 writes a second and gets 10, so its backlog of 200 is down to 75 when
-/// the primary fails at 80 s. It stores 25 more until its promotion. A restart costs no progress.
+/// From 30 s on, `b` stores 12.5 writes a second and gets 10, so its backlog of 200 is down to 75
+/// when the primary fails at 80 s. It stores 25 more until its promotion. A restart costs no
+/// progress.
 #[test]
 fn a_catch_up_keeps_what_it_has_stored() {
     let restart = "restart = { what.replica-down.at = 'b', start = '40s', for = '10ms' }";
@@ -281,7 +282,8 @@ fn a_quota_just_below_the_load_throttles_the_excess() {
     }
 }
 
-/// With `b` down, a witness completes the majority for a write, but an arbiter only that for a leader.
+/// With `b` down, a witness completes the majority for a write, but an arbiter only that for a
+/// leader.
 #[test]
 fn an_arbiter_votes_but_acknowledges_no_write() {
     for (role, errors) in [("witnesses", 0.0), ("arbiters", 1.0)] {
@@ -341,7 +343,7 @@ fn a_read_falls_back_to_a_quorum() {
     assert_eq!(value(&text, "flow_failures").value, 0.0);
 
     let error = try_load(&jobs(policy, "fallback = 'primary'"), "").unwrap_err();
-    assert!(error.contains("has no such read"), "{error}");
+    assert!(error.contains("does not support this read"), "{error}");
 }
 
 #[test]
@@ -365,8 +367,8 @@ fn default_reads_can_be_stale_in_the_region_of_the_leader() {
     }
 }
 
-/// A file is requested 2 s before it arrives, and again after 1, 3 and 7 s. That helps only if no tier
-/// keeps the 404 for so long. Other versions of the file have other names, and change nothing.
+/// A file is requested 2 s before it arrives, and again after 1, 3 and 7 s. That helps only if no
+/// tier keeps the 404 for so long. Other versions of the file have other names, and change nothing.
 #[test]
 fn a_versioned_name_gets_a_cached_not_found() {
     for keys in ["{ count = 1_000_000, existing = 0 }", "1"] {

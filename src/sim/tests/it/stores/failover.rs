@@ -56,8 +56,8 @@ fn a_primary_that_is_cut_off_loses_what_it_accepts() {
     }
 }
 
-/// As above, but `a` refuses writes from 20 s to 70 s: 10/140 are lost. Without a promotion nothing
-/// is lost, and `b` gets no answer for 60 s.
+/// As above, but `a` rejects writes from 20 s to 70 s: 10/140 are lost. Without a promotion nothing
+/// is lost, and `b` gets no response for 60 s.
 #[test]
 fn fencing_limits_the_loss() {
     let text = cluster("a b c", "promote_after = '10s', fence_after = '10s'", "a b");
@@ -83,7 +83,7 @@ fn writes_that_wait_behind_a_lag_do_not_cross_a_later_cut() {
     agrees("lost", lost(&found), 70.0 / 190.0);
 }
 
-/// An election tests whether writes survive, so the figure exists. A majority has them all.
+/// An election tests whether writes survive, so the metric exists. A majority has them all.
 #[test]
 fn an_election_loses_no_write() {
     let text = scenario()
@@ -122,7 +122,7 @@ fn backups_on_the_old_side_lose_their_writes_too() {
 
 /// `a` is cut off from 10 s to 40 s, and its successor `b` from 30 s to 60 s. While both are cut
 /// off, so is `c`, which is therefore promoted only at 40 s. `a` and `b` each lose the 30 s of
-/// their cut. Only the writers at `b` go without answers, from 10 s to 15 s: 60/195.
+/// their cut. Only the writers at `b` go without responses, from 10 s to 15 s: 60/195.
 #[test]
 fn failovers_can_overlap() {
     let text = cluster("a b c", "promote_after = '5s'", "a b");
@@ -181,8 +181,8 @@ fn an_empty_primary_wipes_its_backups() {
 
 /// `a` is cut off from 20 s to 80 s, and back without its disk at 24 s: empty, or with the data of
 /// `e`. The others never hear of that, and promote `b` at 30 s with all earlier writes. Its writers
-/// get answers for 90 s and lose nothing. Writers at `a` get answers for 98 s, and lose the 58 s
-/// within the cut: 58/188.
+/// get responses for 90 s and lose nothing. Writers at `a` get responses for 98 s, and lose the 58
+/// s within the cut: 58/188.
 #[test]
 #[ignore = "slow"]
 fn a_primary_that_loses_its_disk_while_cut_off_is_replaced() {

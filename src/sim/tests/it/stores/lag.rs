@@ -133,7 +133,7 @@ fn an_ordered_stream_of_changes_keeps_the_distribution_of_its_lag() {
     agrees_within(0.02, "stale", stale, 1.0 - (-1.0_f64).exp(), 0.0);
 }
 
-/// A write to a standby with a replay lag of 20 ms, and a read-back there 2 ms after its answer.
+/// A write to a standby with a replay lag of 20 ms, and a read-back there 2 ms after its response.
 fn read_back_at_standby(settings: &str) -> Finding {
     let policy = format!(
         "primary-backup = {{ primary = 'p', mode.semi-synchronous = 1, replay_lag = '20ms', \
@@ -391,8 +391,8 @@ fn a_setting_changes_the_lag_of_one_replica() {
     assert_eq!(seconds, [1, 2]);
 }
 
-/// The delayed replica is the third one. It moves to the third place, although the second place has
-/// its old name, and goes if there is no third place.
+/// The delayed replica is the third one. It moves to the third location, although the second
+/// location has its old name, and goes if there is no third location.
 #[test]
 fn lags_move_with_their_replicas() {
     let policy = "primary-backup = { primary = 'IAD', per_replica.SYD.replay_lag = '1h' }";
@@ -427,11 +427,11 @@ fn few_percentiles_warn_of_what_they_decide() {
 
     let policy = format!("primary-backup = {{ primary = 'a', lag = {few} }}");
     let of_lag = warnings(regular_writes(&policy, "b"));
-    assert!(of_lag.contains("The mean decides the share of stale reads"));
+    assert!(of_lag.contains("The mean determines the stale read rate"));
 
     let network = format!("rtt.constant = '1ms', jitter = {few}");
     let of_jitter = warnings(regular_writes("multi-primary = {}", "b").network(&network));
-    assert!(of_jitter.contains("`network.jitter`: p90 may be anything from 12ms to 800ms"));
+    assert!(of_jitter.contains("`network.jitter`: p90 may be anywhere from 12ms to 800ms"));
     assert!(!(of_lag + &of_jitter).contains("servers"));
 }
 

@@ -21,7 +21,7 @@ fn two_locations(clients: &str, namespace: &str) -> String {
     "}
 }
 
-/// Users in both places, with further settings.
+/// Users in both locations, with further settings.
 fn users(settings: &str) -> String {
     formatdoc! {"
         [client.users]
@@ -33,7 +33,7 @@ fn users(settings: &str) -> String {
 }
 
 /// Operations that are not meant for a key at home choose among all keys, half of which are in the
-/// other place. Only these take a round trip.
+/// other location. Only these take a round trip.
 #[test]
 #[ignore = "slow"]
 fn a_key_lives_at_its_home() {
@@ -56,7 +56,7 @@ fn a_key_lives_at_its_home() {
     }
 }
 
-/// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its place with probability
+/// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its location with probability
 /// 3/4 × 1/4 + 1/4 × 3/4. Two keys more or less in `a` change the mean by 0.1 ms.
 #[test]
 fn without_homes_locations_get_keys_in_proportion_to_their_operations() {

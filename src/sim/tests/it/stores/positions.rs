@@ -106,10 +106,10 @@ fn a_read_of_the_past_waits_for_contact_with_the_leader() {
     }
 }
 
-/// The replica has a user's write 0.5 s after the user has its answer. The time x since that answer
-/// is exponential with a mean of 1 s, and a read of any key waits max(0, 0.5 s − x). The mean is
-/// 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms. With
-/// 20,000 writes, both have a standard error below 1%.
+/// The replica has a user's write 0.5 s after the user has its response. The time x since that
+/// response is exponential with a mean of 1 s, and a read of any key waits max(0, 0.5 s − x). The
+/// mean is 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms.
+/// With 20,000 writes, both have a standard error below 1%.
 #[test]
 #[ignore = "slow"]
 fn a_token_covers_all_keys() {

@@ -119,7 +119,7 @@ fn random_reads_avoid_replicas_that_are_down() {
     }
 }
 
-/// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All answers
+/// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All responses
 /// to a read arrive at the same instant, so each replica decides a third of the reads.
 #[test]
 #[ignore = "slow"]
@@ -261,7 +261,7 @@ fn each_namespace_of_a_flow_has_its_own_token() {
     assert_eq!(lab::run(text).missed_own_writes().value, 1.0);
 }
 
-/// The backup has a write 5 s after its user has the answer. So half of the read-backs come too
+/// The backup has a write 5 s after its user has the response. So half of the read-backs come too
 /// early, by 2.5 s on average.
 #[test]
 fn the_price_of_a_token_is_a_metric() {
@@ -339,7 +339,7 @@ fn reversed(sample: &Sample) -> Option<Sample> {
     Some(sample.with(&format!("namespace.kv.replicas = {replicas:?}")))
 }
 
-/// The interval at twice its width. Thousands of figures are compared, so 95% would not do.
+/// The interval at twice its width. Thousands of metrics are compared, so 95% would not do.
 /// `None` for a handful of observations, such as the few operations that beat their timeout.
 fn widened(estimate: Estimate) -> Option<(f64, f64)> {
     if estimate.n < 30 {

@@ -114,7 +114,7 @@ async function changeDuringCut(scene, cutCity) {
   map.onCity = null;
   offer();
   showPicture(PARIS, "dog");
-  say("Readers come. Each city asks Paris.");
+  say("Readers arrive. Each city asks Paris.");
 
   // No city may answer before Paris has, so none shows its cat any longer.
   for (const city of CACHES) showPicture(city, "wait");

@@ -107,7 +107,7 @@ function pointsAround(city, count) {
   for (let index = 0; points.length < count; index += 1) {
     const ring = Math.floor(index / FACES_PER_RING);
     const radius = cityWidth * (FIRST_RING_RADIUS + ring * RING_DISTANCE);
-    // Each ring is turned by half a place, and begins below the city.
+    // Each ring is turned by half a slot, and begins below the city.
     const angle = Math.PI / 2 + (2 * Math.PI * (index + ring / 2)) / FACES_PER_RING;
 
     const x = cityX + radius * Math.cos(angle);

@@ -39,7 +39,7 @@ export function playClass(scene) {
     const drawings = codes.map(drawingOf);
     paintClass(chart, drawings, isRevealed);
     sayAboutClass(drawings, isRevealed);
-    byId("truth").textContent = isRevealed ? "Hide the truth" : "Show the truth";
+    byId("truth").textContent = isRevealed ? "Hide the answer" : "Show the answer";
   }
 
   function toggleTruth() {
@@ -83,11 +83,11 @@ function sayAboutClass(drawings, isRevealed) {
   }
 
   if (drawings.length === 0) {
-    say("What does your class expect?", "Everybody draws, and sends you the link.");
+    say("What does your class expect?", "Everyone draws and sends you the link.");
   } else if (isRevealed) {
     const points = drawings.map(pointsOf);
     const best = Math.max(...points);
-    say(headline, `Dotted: the truth. Median ${Math.round(median(points))} points, best ${best}.`);
+    say(headline, `Dotted: the answer. Median ${Math.round(median(points))} points, best ${best}.`);
   } else {
     say(headline, "How many see the dog? The thick line is the median.");
   }

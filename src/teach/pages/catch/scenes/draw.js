@@ -21,7 +21,7 @@ const HINT_SECONDS = 36;
 export function playDraw(scene) {
   say("Draw how many see the dog.", player.friend ? "Your turn." : "");
   describeChart(
-    "Time since the change across, share of dogs up. " +
+    "Horizontal: time since the change. Vertical: share of dogs. " +
       "Draw with a pointer, or use the seven sliders.",
   );
 
@@ -142,7 +142,7 @@ function paintKnot(chart, time, percentage) {
   chart.dot(time, share, 10, "sea");
 
   // The label points to the middle of the chart, where it has room.
-  const words = `${percentage} % after ${time} s ↑↓`;
+  const words = `${percentage}% after ${time} s ↑↓`;
   const y = chart.y(share) + (share > 0.9 ? 22 : -18);
   if (time >= SPAN / 2) chart.text(words, chart.x(time) - 20, y, "right", "ink");
   else chart.text(words, chart.x(time) + 20, y, "left", "ink");

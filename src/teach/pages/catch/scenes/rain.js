@@ -119,7 +119,7 @@ function showPoints() {
     return;
   }
 
-  const truth = "The truth is a steady rise for one minute!";
+  const truth = "It is actually a steady rise for one minute!";
   if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, truth);
   else say(`${pointsOf(drawing)} of 100 points`, truth);
   offer(next, quietButton("send", "Share", sendDrawing));

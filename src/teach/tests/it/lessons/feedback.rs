@@ -99,7 +99,7 @@ fn a_wrong_ttl_is_simulated() {
     let feedback = predict(lesson(6), 20.0);
     let remark = feedback["remarks"][0].as_str().unwrap();
     let share = remark
-        .strip_prefix("Readers who see an old price with 20 s: ")
+        .strip_prefix("Readers who see a stale price with 20 s: ")
         .and_then(|rest| rest.strip_suffix("%."));
 
     let share: f64 = share.expect(remark).parse().unwrap();

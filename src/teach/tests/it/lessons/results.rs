@@ -22,7 +22,7 @@ fn own_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a Row {
     row.unwrap_or_else(|| panic!("{}: no row {:?}", lesson.name, result.row))
 }
 
-/// The number of lost or broken operations in one trial.
+/// The number of lost or failed operations in one trial.
 fn count_in_trial(row: &Row) -> f64 {
     let estimate = row.estimate;
     estimate.value * estimate.n as f64 / f64::from(estimate.trials)
@@ -71,6 +71,7 @@ fn each_result_is_what_the_report_and_the_formulas_say() {
 
 /// The numbers in a text that have a unit of the results of lessons.
 fn numbers_with_unit(text: &str, unit: Unit) -> Vec<f64> {
+    let text = text.replace('%', " %");
     let words: Vec<&str> = text.split_whitespace().collect();
     let mut numbers = Vec::new();
     for pair in words.windows(2) {
@@ -175,7 +176,7 @@ fn the_failover_of_lesson_13_loses_the_orders_of_one_lag() {
     assert_eq!(lost(&["lag=20ms"]), 2.0);
 }
 
-/// By hand: λ²(T − R)² / (2(1 + λT)) of the 360 visits of an hour break, with λ = 0.1/s. For
+/// By hand: λ²(T − R)² / (2(1 + λT)) of the 360 visits per hour fail, with λ = 0.1/s. For
 /// T = 600 s that is 23.9 with R = 60 s and 7.38 with R = 300 s; for T = 120 s and R = 60 s, 1.38.
 #[test]
 #[ignore = "slow"]

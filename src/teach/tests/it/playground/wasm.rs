@@ -27,7 +27,7 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 });
 "#;
 
-/// The answers of the engine for browsers, run by Node.js.
+/// The responses of the browser engine, run by Node.js.
 fn ask_wasm(requests: &[Value]) -> Vec<Value> {
     let mut node = Command::new("node")
         .args(["-e", SCRIPT])
@@ -91,7 +91,7 @@ fn before_release_the_engine_for_browsers_gives_the_same_results() {
     }
 }
 
-/// Names the file or the field that differs. Whole answers are too long to read.
+/// Names the file or the field that differs. Whole responses are too long to read.
 fn assert_same_as_native(request: &Value, answer: &Value) {
     let what = format!("{} of {}", request["request"], request["name"]);
     assert!(answer["failure"].is_null(), "{what}: {}", answer["failure"]);
