@@ -765,3 +765,15 @@ fn only_a_complete_agreement_passes() {
         folder.edgelag("validate a.toml a.csv").run().exits(code);
     }
 }
+
+/// The first read caches the initial value, which outlasts the history.
+#[test]
+fn a_history_can_validate_a_store_with_caches() {
+    let output = validate_probe("200ms", "--set cache.edge.ttl=1h")
+        .exits(1)
+        .stdout();
+    let mut rows = output
+        .lines()
+        .filter(|it| it.starts_with("SIN stale reads"));
+    assert!(rows.any(|it| it.contains(" 100% ")), "{output}");
+}

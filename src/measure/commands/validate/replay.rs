@@ -82,6 +82,8 @@ impl Replay<'_, '_> {
         edits.set.extend([
             "client={}".to_owned(),
             self.client_setting(file),
+            // Nothing is known before the history, and a probe's key is new.
+            "start=cold".to_owned(),
             "warmup=0s".to_owned(),
             "sample=off".to_owned(),
             format!("duration={}s", self.duration_in_seconds(history)),
