@@ -3,8 +3,8 @@
 use itertools::Itertools;
 
 use edgelag_model::case::{
-    Better, Case, LocationFilter, Measure, Metric, MetricName, Period, Reach, Selection, Stat,
-    UnknownQueue,
+    Better, Case, LocationFilter, Measure, Metric, MetricName, OpLabel, Period, Reach, Selection,
+    Stat, UnknownQueue,
 };
 use edgelag_sim::oracle::Cause;
 use edgelag_stats::SampledEstimate;
@@ -13,6 +13,7 @@ use super::assessment::Assessment;
 use super::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 use crate::curves::Curves;
 use crate::faults::Faults;
+use crate::faults::latency::pooled_mean;
 use crate::faults::recovery::RecoveryMetric;
 use crate::scope::Scope;
 use crate::summary::CaseSummary;
@@ -135,6 +136,29 @@ impl<'a> CaseResults<'a> {
     /// The values of its metrics.
     pub fn metrics(&self) -> CaseMetrics<'a> {
         CaseMetrics::new(self.case, self.summary)
+    }
+
+    /// The mean latency at some locations, given by their canonical names. `overall` selects the
+    /// mean read or write latency of one namespace in one phase. `None` if that is unknown, or no such
+    /// request succeeded at these locations.
+    pub fn mean_latency_at(
+        &self,
+        overall: &Selection,
+        locations: &[String],
+    ) -> Option<MetricValue> {
+        let scope = self.metrics().get(overall).ok()?.scope();
+        let faults = self
+            .faults
+            .iter()
+            .find(|it| scope.namespace() == Some(&it.namespace))?;
+
+        let measures = overall.metric.measures();
+        let parts = faults.latencies.iter().filter(|part| {
+            scope.phase() == Some(&part.phase)
+                && measures.iter().any(|it| it.op == OpLabel::Op(part.op))
+                && locations.contains(&part.location)
+        });
+        Some(MetricValue::new(pooled_mean(parts)?, &scope))
     }
 
     fn value(&self, selection: &Selection) -> Result<MetricValue, Missing> {

@@ -2,12 +2,14 @@
 
 mod baseline;
 pub(crate) mod intervals;
+pub(crate) mod latency;
 pub(crate) mod recovery;
 
 use edgelag_base::NamespaceIx;
 
 use crate::trials::CaseTrials;
 use intervals::{FaultInterval, fault_intervals};
+use latency::{LatencySums, latency_sums};
 use recovery::{Recovery, recoveries};
 
 /// The faults that affect one namespace in one case.
@@ -21,6 +23,7 @@ pub struct Faults {
     pub intervals: Vec<FaultInterval>,
     /// The recovery from each fault.
     pub recoveries: Vec<Recovery>,
+    pub(crate) latencies: Vec<LatencySums>,
 }
 
 impl Faults {
@@ -33,6 +36,7 @@ impl Faults {
                 namespace: namespace.name.clone(),
                 intervals: fault_intervals(outcome, NamespaceIx::from_position(position)),
                 recoveries: recoveries(outcome, position),
+                latencies: latency_sums(outcome, position),
             });
         }
         all

@@ -1,7 +1,5 @@
 //! The impact of a fault: a table of bars that split requests into failed, stale and good ones.
 
-use std::iter::zip;
-
 use maud::{Markup, html};
 
 use crate::charts::values::Value;
@@ -17,10 +15,6 @@ pub(super) fn impact(impact: &Impact) -> Markup {
                     @for group in &impact.groups {
                         th scope="col" { (group.name) small dir="auto" { (group.locations) } }
                     }
-                    th .latency scope="col" {
-                        "Latency, all clients"
-                        small { "Before → during, if successful" }
-                    }
                 }
             }
             tbody { @for case in &impact.rows { (row(case)) } }
@@ -33,16 +27,15 @@ fn row(row: &ImpactRow) -> Markup {
         tr {
             th scope="row" { bdi { (row.name) } small { (row.caption) } }
             @for outcomes in &row.outcomes {
+                @let [read_latency, write_latency] =
+                    outcomes.latencies.each_ref().map(Option::as_deref);
                 td {
                     @if let Some(errors) = &outcomes.read_errors {
-                        (outcome("Reads", errors, outcomes.stale_reads.as_ref()))
+                        (outcome("Reads", errors, outcomes.stale_reads.as_ref(), read_latency))
                     }
-                    @if let Some(errors) = &outcomes.write_errors { (outcome("Writes", errors, None)) }
-                }
-            }
-            td .latency {
-                @for (name, latency) in zip(["read p99", "write p99"], &row.latencies) {
-                    @if let Some(text) = latency { p { small { (name) } " " (unbroken(text)) } }
+                    @if let Some(errors) = &outcomes.write_errors {
+                        (outcome("Writes", errors, None, write_latency))
+                    }
                 }
             }
         }
@@ -50,7 +43,7 @@ fn row(row: &ImpactRow) -> Markup {
 }
 
 /// `stale` is a share of the requests that succeed.
-fn outcome(requests: &str, errors: &Value, stale: Option<&Value>) -> Markup {
+fn outcome(requests: &str, errors: &Value, stale: Option<&Value>, latency: Option<&str>) -> Markup {
     let share = |value: &Value| value.number.unwrap_or(0.0).clamp(0.0, 1.0);
     let failed = share(errors);
     let failed_or_stale = failed + (1.0 - failed) * stale.map_or(0.0, share);
@@ -74,6 +67,7 @@ fn outcome(requests: &str, errors: &Value, stale: Option<&Value>) -> Markup {
                     None => "all succeeded",
                 }
             }
+            @if let Some(text) = latency { small { (unbroken(text)) } }
         }
     }
 }

@@ -77,7 +77,15 @@ fn tile(tile: &Tile) -> Markup {
 
 pub(super) fn impacts_and_paths(illustrations: &Illustrations) -> Markup {
     html! {
-        @for fault in &illustrations.impacts { (impact(fault)) }
+        @if !illustrations.impacts.is_empty() {
+            div .impacts {
+                @for fault in &illustrations.impacts { (impact(fault)) }
+                p .legend {
+                    "Requests count by their start, so some succeed after the fault ends. "
+                    "Times are the mean latencies of successful ones, before → during."
+                }
+            }
+        }
         @for path in &illustrations.request_paths { (request_path(path)) }
     }
 }

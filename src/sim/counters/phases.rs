@@ -11,7 +11,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
 use super::unanswered::{Outcome, UnansweredTally, Wait};
-use super::{CompletedRead, EndedOperation, Fraction, Merge, merge_fields};
+use super::{CompletedRead, EndedOperation, Fraction, Merge, merge_fields, weighted};
 use crate::oracle::Cause;
 
 /// What incidents did to the operations of a namespace in one trial.
@@ -98,9 +98,9 @@ impl IncidentTally {
     pub(super) fn count_response(&mut self, operation: EndedOperation, now: Time) {
         let latency = now.since(operation.invoked);
         for phase in self.phases_at(operation.invoked) {
-            phase
-                .outcomes_mut(operation.location, operation.kind)
-                .answered += operation.weight;
+            let outcomes = phase.outcomes_mut(operation.location, operation.kind);
+            outcomes.answered += operation.weight;
+            outcomes.latency += weighted(latency.as_nanos(), operation.weight);
             phase.latencies[operation.kind as usize]
                 .record_times(latency.as_nanos(), operation.weight);
         }
@@ -239,6 +239,8 @@ impl PhaseTally {
 pub struct PhaseOutcomes {
     /// Successful operations.
     pub answered: u64,
+    /// The sum of their latencies, in nanoseconds.
+    pub latency: u128,
     /// Failed operations, in the order of [`Failure::ALL`].
     pub failed: [u64; Failure::ALL.len()],
     /// The stale versions among those that the operations read.
@@ -249,6 +251,7 @@ pub struct PhaseOutcomes {
 
 merge_fields!(PhaseOutcomes {
     answered,
+    latency,
     failed,
     stale,
     not_found

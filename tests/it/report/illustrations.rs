@@ -420,3 +420,26 @@ fn a_failed_link_to_a_distant_primary_is_on_the_map() {
     );
     assert!(links(&all).contains(&"Tokyo faulty Washington".to_owned()));
 }
+
+/// Every round trip takes 100 ms, and the fault adds 200 ms to each direction of one of them.
+#[test]
+fn a_fault_that_only_slows_requests_is_split_by_latency() {
+    let scenario = r#"
+        network.rtt.constant = "100ms"
+        namespace.kv = { keys = 10, replicas = ["FRA"] }
+        client.users = { at = ["IAD", "LHR", "NRT"], reads = "60/s", updates = "6/s" }
+        fault.f = { what.link-slow = { from = "NRT", to = "FRA", added = "200ms" }, start = "200s", for = "600s" }
+    "#;
+    let impact = &illustrations(&run(scenario, "--trials 4"))["impacts"][0];
+    assert_eq!(
+        texts(&impact["groups"], "locations"),
+        ["Tokyo", "Washington and London"]
+    );
+
+    let outcomes = &impact["rows"][0]["outcomes"];
+    assert_eq!(outcomes[0]["latencies"][0], "100 ms → 500 ms");
+    assert_eq!(
+        outcomes[1]["latencies"],
+        serde_json::json!(["100 ms → 100 ms", "200 ms → 200 ms"])
+    );
+}

@@ -1,7 +1,7 @@
 //! Who a fault affects: the outcomes of reads and writes for two groups of locations.
 //!
 //! A partition is split by side. Any other fault is split where the locations differ the most in
-//! how much their errors and stale reads rise.
+//! how much their errors and stale reads rise, or else their latency.
 
 use indexmap::{IndexMap, IndexSet};
 use itertools::Itertools;
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::{CaseResults, MetricValue, are_different};
 use edgelag_model::case::{
-    Incident, IncidentKind, LocationFilter, Metric, Namespace, Period, Selection, Timing,
+    Incident, IncidentKind, LocationFilter, Metric, Namespace, Period, Selection, Stat, Timing,
 };
 use edgelag_model::faults::FaultKind;
 use edgelag_scenario::text::escape;
@@ -32,6 +32,8 @@ const HARMS: [Metric; 3] = [
     Metric::WriteErrorRate,
     Metric::StaleRate,
 ];
+
+const LATENCIES: [Metric; 2] = [Metric::Read(Stat::Mean), Metric::Write(Stat::Mean)];
 
 /// The time during one fault.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -62,8 +64,6 @@ pub(crate) struct ImpactRow {
     pub(crate) caption: String,
     /// One for each group.
     pub(crate) outcomes: Vec<Outcomes>,
-    /// The p99 of reads and of writes at all locations, such as `80 ms → 230 ms`.
-    pub(crate) latencies: [Option<String>; 2],
 }
 
 /// Each is `None` if no such request was measured.
@@ -73,6 +73,8 @@ pub(crate) struct Outcomes {
     /// Among the successful reads.
     pub(crate) stale_reads: Option<Value>,
     pub(crate) write_errors: Option<Value>,
+    /// The means of reads and of writes, such as `80 ms → 230 ms`.
+    pub(crate) latencies: [Option<String>; 2],
 }
 
 /// A namespace of a case during one of its faults.
@@ -83,8 +85,9 @@ struct Exposure<'a> {
     fault: Incident,
 }
 
-/// How much a share of the requests at a location grows during a fault.
+/// How much worse a metric gets at a location during a fault.
 struct Rise {
+    /// A share of the requests, or of their latency.
     amount: f64,
     /// Whether it is more than chance.
     is_clear: bool,
@@ -154,7 +157,6 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
             .iter()
             .map(|(_, locations)| it.outcomes(source, locations))
             .collect(),
-        latencies: [Metric::READ_P99, Metric::WRITE_P99].map(|metric| it.latency(source, metric)),
     });
 
     let described = groups.iter().map(|(name, locations)| {
@@ -207,10 +209,12 @@ fn groups(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
         ["Clients on the cut-off side", "Clients on the other side"],
     )
     .or_else(|| {
-        split(
-            most_affected(exposures, &all)?,
-            ["Most affected clients", "Other clients"],
-        )
+        [&HARMS[..], &LATENCIES].into_iter().find_map(|metrics| {
+            split(
+                most_affected(exposures, &all, metrics)?,
+                ["Most affected clients", "Other clients"],
+            )
+        })
     })
     .unwrap_or_else(|| vec![("All clients", all.iter().map(|&it| it.to_owned()).collect())])
 }
@@ -220,13 +224,14 @@ fn groups(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
 fn most_affected<'a>(
     exposures: &[Exposure],
     locations: &IndexSet<&'a str>,
+    metrics: &[Metric],
 ) -> Option<Vec<&'a str>> {
     /// As a share of the highest harm.
     const MIN_GAP: f64 = 0.2;
 
     let rises = |location: &'a str| {
-        let all = exposures.iter().cartesian_product(HARMS);
-        all.filter_map(move |(exposure, metric)| exposure.rise(metric, location))
+        let all = exposures.iter().cartesian_product(metrics);
+        all.filter_map(move |(exposure, &metric)| exposure.rise(metric, location))
     };
     let harms = locations
         .iter()
@@ -250,28 +255,37 @@ impl Exposure<'_> {
             .map(|&at| case.locations[at].name.as_str())
     }
 
-    fn value(
-        &self,
-        metric: Metric,
-        locations: LocationFilter,
-        period: Period,
-    ) -> Option<MetricValue> {
-        let selection = Selection::new(metric).in_namespace(&self.namespace.name);
-        self.results
-            .metrics()
-            .get(selection.at_locations(locations).in_period(period))
-            .ok()
+    fn selection(&self, metric: Metric, period: Period) -> Selection {
+        Selection::new(metric)
+            .in_namespace(&self.namespace.name)
+            .in_period(period)
     }
 
-    fn during(&self, metric: Metric, locations: LocationFilter) -> Option<MetricValue> {
-        self.value(metric, locations, Period::Incident(self.fault.name.clone()))
+    fn during(&self) -> Period {
+        Period::Incident(self.fault.name.clone())
+    }
+
+    /// The value of some locations together.
+    fn value(&self, metric: Metric, locations: &[String], period: Period) -> Option<MetricValue> {
+        let overall = self.selection(metric, period);
+        if LATENCIES.contains(&metric) {
+            return self.results.mean_latency_at(&overall, locations);
+        }
+        let side = LocationFilter::Side(locations.to_vec());
+        self.results.metrics().get(overall.at_locations(side)).ok()
     }
 
     /// That of reads or of writes, whichever is higher; `None` if neither was measured.
     fn error_rate(&self) -> Option<f64> {
         let both = [Metric::ReadErrorRate, Metric::WriteErrorRate].into_iter();
-        both.filter_map(|it| Some(self.during(it, LocationFilter::Together)?.value()))
-            .reduce(f64::max)
+        both.filter_map(|it| {
+            self.results
+                .metrics()
+                .get(self.selection(it, self.during()))
+                .ok()
+        })
+        .map(|it| it.value())
+        .reduce(f64::max)
     }
 
     /// The names of the other faults and peaks whose effects are mixed in with those of this one.
@@ -299,17 +313,24 @@ impl Exposure<'_> {
             .collect()
     }
 
-    /// `None` unless the share is higher during the fault than before it.
+    /// `None` unless the metric is higher during the fault than before it.
     fn rise(&self, metric: Metric, location: &str) -> Option<Rise> {
-        let here = || LocationFilter::One(location.to_owned());
-        let during = self.during(metric, here())?;
-        let rise = match self.value(metric, here(), Period::Before) {
+        let here = [location.to_owned()];
+        let during = self.value(metric, &here, self.during())?;
+        let is_latency = LATENCIES.contains(&metric);
+        let whole = if is_latency {
+            during.value().max(metric.floor())
+        } else {
+            1.0
+        };
+
+        let rise = match self.value(metric, &here, Period::Before) {
             Some(before) => Rise {
-                amount: during.value() - before.value(),
+                amount: (during.value() - before.value()) / whole,
                 is_clear: are_different(metric, &before, &during),
             },
             // Without a time before the fault, only errors can be blamed on it.
-            None if metric == Metric::StaleRate => return None,
+            None if is_latency || metric == Metric::StaleRate => return None,
             None => Rise {
                 amount: during.value(),
                 is_clear: during.value() >= metric.floor(),
@@ -320,19 +341,20 @@ impl Exposure<'_> {
 
     fn outcomes(&self, source: &Source, locations: &[String]) -> Outcomes {
         let [read_errors, write_errors, stale_reads] = HARMS.map(|metric| {
-            let pooled = self.during(metric, LocationFilter::Side(locations.to_vec()))?;
+            let pooled = self.value(metric, locations, self.during())?;
             Some(source.value(metric, &pooled))
         });
         Outcomes {
             read_errors,
             stale_reads,
             write_errors,
+            latencies: LATENCIES.map(|metric| self.latency(source, metric, locations)),
         }
     }
 
-    fn latency(&self, source: &Source, metric: Metric) -> Option<String> {
-        let before = self.value(metric, LocationFilter::Together, Period::Before);
-        let during = self.during(metric, LocationFilter::Together)?;
+    fn latency(&self, source: &Source, metric: Metric, locations: &[String]) -> Option<String> {
+        let before = self.value(metric, locations, Period::Before);
+        let during = self.value(metric, locations, self.during())?;
         let both = before.iter().chain([&during]);
         Some(
             both.map(|it| source.run.text_without_interval(metric, it))
