@@ -196,7 +196,7 @@ fn a_setting_that_the_system_forbids_meets_no_threshold() {
 
     // Nothing but the limit of the system rules it out.
     assert!(number_after(cell(&summary, "TTL 4 s", "Max staleness"), "") < 20.0);
-    assert_eq!(cell(&summary, "TTL 4 s", "Main cause"), "not allowed");
+    assert_eq!(cell(&summary, "TTL 4 s", "Problem"), "not allowed");
 }
 
 /// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between

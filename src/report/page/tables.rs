@@ -10,11 +10,10 @@ use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow, unbroken};
 use crate::text::format::capitalized;
 use crate::text::grid::Grid;
 
-/// About as many characters of values fit the width of a phone.
-const PHONE_CHARACTERS: usize = 49;
-
 /// More columns don't fit a desktop screen.
 const MAX_COLUMNS: usize = 8;
+/// As many as fit in one line on a phone.
+const PHONE_COLUMNS: usize = 5;
 
 /// Where a table has the intervals of its values.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,11 +58,7 @@ fn is_narrow(table: &Table) -> bool {
 
 /// Whether a phone needs two lines for the values of a row.
 fn is_crowded(table: &Table) -> bool {
-    let cells = table.rows.iter().flat_map(|row| &row.cells);
-    let widest = cells.map(|cell| cell.text.width()).max().unwrap_or(0);
-
-    // Headings need six characters. Values of more than eight are words, which wrap.
-    table.columns.len() * widest.clamp(6, 8) > PHONE_CHARACTERS
+    table.columns.iter().filter(|it| !it.is_text).count() > PHONE_COLUMNS
 }
 
 /// In pixels. Longer names wrap.

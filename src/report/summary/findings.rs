@@ -182,6 +182,8 @@ fn largest_differences(
     }
 
     differing.retain(|series| harm.is_none_or(|it| it.selection != series.selection));
+    // What a fault improves is an artifact: latency falls if the distant requests fail.
+    differing.retain(|series| sheet.axis != Axis::Phases || gets_worse(series, &focus));
     differing.sort_by(|a, b| {
         let by_harm = b.has_harm().cmp(&a.has_harm());
         by_harm.then(factor(b, &focus).total_cmp(&factor(a, &focus)))
@@ -208,9 +210,17 @@ fn largest_differences(
     statements(run, in_order.map(|series| (sheet, series)).collect())
 }
 
+/// Whether the worst subject clearly differs from the first one, or that has no value.
+fn gets_worse(series: &Series, subjects: &[usize]) -> bool {
+    match (&series.cells[0].value, series.ranked(subjects).last()) {
+        (Ok(first), Some((_, worst))) => are_different(series.metric(), first, worst),
+        _ => true,
+    }
+}
+
 /// How many times the highest value is the lowest, up to [`LARGE_FACTOR`]. A change among tiny
 /// values, such as from zero to 0.01%, is no large one.
-fn factor(series: &Series, subjects: &[usize]) -> f64 {
+pub(super) fn factor(series: &Series, subjects: &[usize]) -> f64 {
     const TINY_SHARE: f64 = 0.001;
 
     let metric = series.metric();

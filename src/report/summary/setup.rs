@@ -477,7 +477,7 @@ fn faults(candidate: &Candidate) -> Vec<String> {
         for incident in case.incidents() {
             if let IncidentKind::Fault(kind) = incident.kind {
                 let key = (escape(&incident.name), kind, when(case, &incident.timing));
-                let target = list_or_count(&fault_locations(case, &incident));
+                let target = fault_target(case, &incident);
                 targets.entry(key).or_default().push(target);
             }
         }
@@ -541,7 +541,26 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
 
 /// Such as `Singapore and Tokyo partitioned`.
 pub(super) fn fault_in_words(case: &Case, fault: &Incident, kind: FaultKind) -> String {
-    fault_words(kind, &list_or_count(&fault_locations(case, fault)))
+    fault_words(kind, &fault_target(case, fault))
+}
+
+/// Such as `Singapore and Tokyo`, or `cache in Tokyo`.
+fn fault_target(case: &Case, incident: &Incident) -> String {
+    let mut faults = case.faults.iter().filter(|it| it.name == incident.name);
+    let is_of_caches = faults.any(|it| {
+        matches!(
+            it.effect,
+            FaultEffect::Site {
+                caches_only: true,
+                ..
+            }
+        )
+    });
+    let component = if is_of_caches { "cache in " } else { "" };
+    format!(
+        "{component}{}",
+        list_or_count(&fault_locations(case, incident))
+    )
 }
 
 fn fault_words(kind: FaultKind, locations: &str) -> String {

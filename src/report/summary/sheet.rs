@@ -152,7 +152,13 @@ impl<'a> Sheet<'a> {
             .any(|(it, _)| matches!(it.metric, Metric::ReadErrorRate | Metric::WriteErrorRate));
         let outage = (has_errors && run.incidents.are_timed()).then_some(Metric::LongestOutage);
 
-        for metric in outage.into_iter().chain(HEADLINE) {
+        // The latency of the requests that survive an outage would flatter it.
+        let is_latency = |it: &Metric| matches!(it, Metric::Read(_) | Metric::Write(_));
+        let others = HEADLINE
+            .into_iter()
+            .filter(|it| outage.is_none() || !is_latency(it));
+
+        for metric in outage.into_iter().chain(others) {
             if metrics.iter().all(|(it, _)| it.metric != metric) {
                 let sides = by_side(&run.cases(), metric.into());
                 metrics.extend(sides.into_iter().map(|it| (it, Role::Default)));

@@ -297,7 +297,7 @@ impl<'a> Layout<'a> {
                     .iter()
                     .map(|it| self.cell_of_subject(it, subject)),
             );
-            cells.push(TableCell::plain(self.main_problem(subject).to_owned()));
+            cells.push(TableCell::plain(self.main_problem(subject)));
 
             rows.push(TableRow {
                 mark: self.mark(subject),
@@ -308,7 +308,7 @@ impl<'a> Layout<'a> {
 
         let mut columns = vec![TableColumn::for_text("")];
         columns.extend(self.sheet.series.iter().map(|it| self.column(it)));
-        columns.push(TableColumn::for_text("Main cause"));
+        columns.push(TableColumn::for_text("Problem"));
 
         let mut table = Table::new(columns, rows).without_empty_columns();
         table.has_cases_as_rows = true;
@@ -447,17 +447,17 @@ impl<'a> Layout<'a> {
     }
 
     /// Why a subject is ruled out, or else the cause of a failed threshold or of its worst harm.
-    fn main_problem(&self, subject: usize) -> &'static str {
+    fn main_problem(&self, subject: usize) -> String {
         let case = self.sheet.subjects[subject].case;
         let candidate = self.run.candidate(case);
         if candidate.assessment.is_forbidden() {
-            return "not allowed";
+            return "not allowed".to_owned();
         }
         if candidate.assessment.overloaded.is_some() {
-            return "overload";
+            return "overload".to_owned();
         }
         if candidate.unknown_queue().is_some() {
-            return "needs sample=off";
+            return "needs sample=off".to_owned();
         }
 
         let gravity = |cell: &Cell| match cell.status {
@@ -465,9 +465,15 @@ impl<'a> Layout<'a> {
             _ => cell.harm(),
         };
         let cells = self.sheet.series.iter().rev().map(|it| &it.cells[subject]);
-        let causes =
-            cells.filter_map(|it| Some((gravity(it)?, self.run.cause(case, &it.selection)?)));
-        let gravest = causes.max_by(|(a, _), (b, _)| a.total_cmp(b));
-        gravest.map_or("", |(_, cause)| cause)
+        let problems = cells.filter_map(|it| {
+            let gravity = gravity(it)?;
+            let cause = self.run.cause(case, &it.selection)?;
+            Some((
+                gravity,
+                format!("{} ({cause})", it.selection.metric.label()),
+            ))
+        });
+        let gravest = problems.max_by(|(a, _), (b, _)| a.total_cmp(b));
+        gravest.map(|(_, problem)| problem).unwrap_or_default()
     }
 }

@@ -443,3 +443,27 @@ fn a_fault_that_only_slows_requests_is_split_by_latency() {
         serde_json::json!(["100 ms → 100 ms", "200 ms → 200 ms"])
     );
 }
+
+#[test]
+fn a_change_stream_is_on_the_map() {
+    let scenario = r#"
+        namespace.db = { keys = 10, replicas = ["IAD"] }
+        namespace.kv = { keys = 10, replicas = ["SIN"], source.namespace = "db" }
+        client.writers = { namespace = "db", at = "IAD", writes = "1/s" }
+        client.readers = { namespace = "kv", at = "SIN", reads = "10/s" }
+    "#;
+    let all = illustrations(&run(scenario, "--trials 2"));
+    assert_eq!(links(&all), ["Singapore replication Washington"]);
+}
+
+/// Asia has the slowest requests, and they all fail.
+#[test]
+fn a_partition_does_not_seem_to_lower_the_latency() {
+    let fault = "[fault.f]\nwhat.partition.at = ['SIN', 'NRT']\nstart = '20s'\nfor = '30s'";
+    let folder = run(&(GLOBAL.replace("writes = \"20/s\"", "") + fault), "");
+
+    let page = folder.text("out/report.html");
+    let (first_screen, _) = page.split_once("<table").unwrap();
+    assert!(first_screen.contains("Read errors"));
+    assert!(!first_screen.contains("Read latency"));
+}

@@ -15,6 +15,7 @@ use crate::charts::heatmap::{Heatmap, HeatmapCell, MAX_SIDE};
 use crate::charts::setting::{Setting, SettingPoint};
 use crate::charts::values::Quantity;
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::findings::factor;
 use crate::summary::names::{CaseGrid, series_name, setting_name, with_space_before_unit};
 use crate::summary::sheet::{Role, Series};
 use crate::summary::{Mark, unbroken};
@@ -90,9 +91,14 @@ pub(super) fn telling_metrics<'s>(source: &'s Source, cases: &[usize]) -> Vec<&'
             !it.has_harm(),
         )
     }) {
-        let is_new = telling.iter().all(|it| subject(it) != subject(series));
-        if is_new && (series.varies() || failures(series) > 0) {
-            telling.push(series);
+        if !series.varies() && failures(series) == 0 {
+            continue;
+        }
+        match telling.iter_mut().find(|it| subject(it) == subject(series)) {
+            None => telling.push(series),
+            // The summary, too, states the percentile that differs the most.
+            Some(kept) if factor(series, cases) > factor(kept, cases) => *kept = series,
+            Some(_) => {}
         }
     }
 

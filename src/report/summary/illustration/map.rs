@@ -143,6 +143,7 @@ impl MapBuilder {
         for case in cases {
             for index in case.namespace_indices() {
                 map.add_replicas(case, &case.namespaces[index]);
+                map.add_change_stream(case, &case.namespaces[index]);
                 map.add_clients(case, index);
             }
             for fault in &case.faults {
@@ -250,6 +251,28 @@ impl MapBuilder {
             && placement.count() > 1
         {
             self.add(case, (at, Component::Leader));
+        }
+    }
+
+    /// Changes enter a namespace like writes from the replicas that commit them in its source.
+    fn add_change_stream(&mut self, case: &Case, target: &Namespace) {
+        let Some(stream) = &target.change_stream else {
+            return;
+        };
+        let Namespace {
+            placement, policy, ..
+        } = &case.namespaces[stream.source];
+        let senders = placement
+            .replicas()
+            .filter(|&it| policy.initial_leader().is_none_or(|leader| leader == it));
+
+        for from in senders.map(|it| placement.at[it]) {
+            let receiver = target
+                .policy
+                .initial_leader()
+                .unwrap_or(target.placement.nearest[from][0]);
+            let ends = [from, target.placement.at[receiver]].map(|at| (at, Component::Replica));
+            self.link(case, ends, LinkKind::Replication);
         }
     }
 
