@@ -29,7 +29,8 @@ for (const screen of [DESKTOP, DARK_PHONE]) {
     const playground = await Playground.open(t, { screen });
     const staleTile = () => playground.text("#tiles li:has-text('Stale reads')");
 
-    await playground.clickOnMap("Singapore");
+    if (screen === DESKTOP) await playground.clickOnLabel("Singapore");
+    else await playground.clickOnMap("Singapore");
     await playground.choose("Replication", "Quorum");
     assertIncludes(await playground.text(".request-path"), "3 replicas partial quorum (R=1, W=1)");
     assert.match(await staleTile(), /^Stale reads [\d.]+%/);

@@ -40,6 +40,11 @@ export class Playground extends Tab {
     await this.waitForRun();
   }
 
+  async clickOnLabel(location) {
+    await this.first(`#map text:text-is("${location}"):visible`).click();
+    await this.waitForRun();
+  }
+
   /** The text of the file that a button downloads. */
   async download(button) {
     const [download] = await Promise.all([

@@ -226,8 +226,8 @@ impl Map {
         }
 
         let points_where = |is_cut_off: bool| {
-            let in_use = zip(self.locations(), points).filter(|(it, _)| !it.components.is_empty());
-            let located = in_use.filter(|(it, _)| it.is_cut_off == is_cut_off);
+            let located =
+                zip(self.locations(), points).filter(|(it, _)| it.is_cut_off == is_cut_off);
             located.map(|(_, &at)| at).collect_vec()
         };
         if let Some(side) = geometry::side(&points_where(true), &points_where(false), frame) {

@@ -25,6 +25,8 @@ export function addMapTool({ onChoose }) {
 function clickedLocation({ target, clientX, clientY }) {
   let nearest = { name: null, distance: CLICK_REACH };
   for (const marker of target.closest(".chart")?.querySelectorAll("[data-location]") ?? []) {
+    if (target.textContent.trim() === marker.dataset.location) return marker.dataset.location;
+
     const { x, y, width, height } = marker.getBoundingClientRect();
     const distance = Math.hypot(x + width / 2 - clientX, y + height / 2 - clientY);
     if (distance < nearest.distance) nearest = { name: marker.dataset.location, distance };

@@ -261,8 +261,9 @@ fn policy_settings(design: &Design, case: &Case) -> Vec<Control> {
             .collect();
         Control::new(label, Input::Select { choices })
     };
+    let namespace = &case.namespaces[0];
     let sizes = |label, policy: &dyn Fn(u16) -> Policy| {
-        let all = 1..=design.replicas.len() as u16;
+        let all = 1..=namespace.policy.copies_per_key(&namespace.placement);
         let choices = all
             .map(|size| choice(&size.to_string(), policy(size)))
             .collect();
@@ -286,10 +287,7 @@ fn preset_list(design: &Design) -> Control {
     let sorted = presets().iter().sorted_by_key(|it| it.title.to_lowercase());
     let choices = sorted.map(|preset| {
         Choice::new(preset.title, design, |it| {
-            // The preset has caches of its own, or none.
-            if it.policy != Policy::Preset(preset.name) {
-                (it.policy, it.ttl, it.purges) = (Policy::Preset(preset.name), None, false);
-            }
+            it.policy = Policy::Preset(preset.name);
         })
     });
     Control::new(

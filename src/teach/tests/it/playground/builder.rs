@@ -170,3 +170,13 @@ fn a_single_copy_becomes_the_primary_of_a_second_replica() {
     let text = after(&single, &[("Replicas", "Tokyo")]);
     assert!(is_selected(&text, "Primary location", "Frankfurt"));
 }
+
+/// Otherwise, the preset would get the credit for the stale reads that vanish with the cache.
+#[test]
+fn a_preset_keeps_the_chosen_cache() {
+    let text = after(
+        &start(),
+        &[("Edge cache", "10 s TTL"), ("Or a preset", "etcd")],
+    );
+    assert!(is_selected(&text, "Edge cache", "10 s TTL"));
+}
