@@ -36,15 +36,19 @@ impl SystemValue {
 /// # Panics
 /// If the preset is invalid, which no built-in one is.
 pub fn values_of_preset(preset: &Preset) -> Vec<SystemValue> {
+    system_values(&preset_document(preset))
+}
+
+fn preset_document(preset: &Preset) -> Document {
     let text = format!("namespace.kv.system = \"{}\"", preset.name);
     let no_files = |_: &str| Err("presets name no files".to_owned());
-    let drafts = Layers::read(
+    let mut drafts = Layers::read(
         &SourceText::new(preset.name, text.as_bytes(), &no_files),
         &[],
     )
     .and_then(|layers| layers.drafts("", &no_files))
     .expect("the tests load every preset");
-    system_values(&drafts[0].document)
+    drafts.swap_remove(0).document
 }
 
 /// The values of a case; none if it builds on no preset, because it then assumes nothing.
@@ -136,5 +140,37 @@ fn has_source_as_data(document: &Document, keys: &[&str]) -> bool {
             document.get(&source).is_some()
         }
         _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::presets;
+
+    fn assert_has_topic<'d>(document: &Document, keys: &[&'d str], node: &'d Node) {
+        if Topic::for_whole(keys).or(Topic::for_other(keys)).is_some() {
+            return;
+        }
+        let Some(table) = node.as_table() else {
+            let is_name = matches!(keys, [.., "at" | "source"]);
+            assert!(
+                is_name || evidence(document, node) != Some(Evidence::Assumed),
+                "{keys:?} needs a topic"
+            );
+            return;
+        };
+        for entry in table {
+            assert_has_topic(document, &[keys, &[&entry.key]].concat(), &entry.node);
+        }
+    }
+
+    /// Summaries can't list an assumption that has no topic.
+    #[test]
+    fn each_assumption_of_a_preset_has_a_topic() {
+        for preset in presets() {
+            let document = preset_document(preset);
+            assert_has_topic(&document, &[], document.root());
+        }
     }
 }
