@@ -44,7 +44,7 @@ function contradictoryStores() {
   }
 
   const stores = [...document.querySelectorAll(".map .store")];
-  return stores.filter((store) => !agrees(store)).map((store) => store.parentNode.outerHTML);
+  return stores.filter((store) => !agrees(store)).map((store) => store.parentElement.outerHTML);
 }
 
 function lessonNumber(lesson) {

@@ -54,7 +54,10 @@ function lessonLinks() {
   return ORDER.flatMap((scene) => {
     go(scene);
     const links = [...document.querySelectorAll("#lessons a")];
-    return links.map((link) => ({ name: link.hash.slice(1), text: link.textContent }));
+    return links.map((link) => ({
+      name: link.getAttribute("href").split("#")[1],
+      text: link.textContent,
+    }));
   });
 }
 

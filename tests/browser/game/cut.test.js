@@ -104,7 +104,7 @@ function citiesOnCables() {
     });
   }
 
-  return [...document.querySelectorAll("#cables path")].map((cable) => {
+  return [...byId("cables").querySelectorAll("path")].map((cable) => {
     const touched = new Set();
     for (let length = 0; length < cable.getTotalLength(); length += 2) {
       const city = cityAt(cable.getPointAtLength(length));

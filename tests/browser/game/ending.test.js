@@ -109,7 +109,7 @@ test("only a system with the same cache and similar values is like yours", async
 
 /** In the page: the chart's visible labels, with their bounds. */
 function visibleLabels() {
-  return [...document.querySelectorAll("#field text")]
+  return [...byId("field").querySelectorAll("text")]
     .filter((label) => label.checkVisibility())
     .map((label) => {
       const { x, y, width, height } = label.getBBox();

@@ -34,11 +34,17 @@ export class Keyboard {
   }
 }
 
-/** Subclasses provide `tap(point)` and `swipe(points)`, in viewport pixels. */
+/** Points are in viewport pixels. */
 class Pointer {
   constructor(game) {
     this.page = game.page;
   }
+
+  /** @abstract */
+  async tap(_point) {}
+
+  /** @abstract */
+  async swipe(_points) {}
 
   /** Taps by position: a locator's click would scroll to an element that is out of reach. */
   async choose(id) {

@@ -11,7 +11,7 @@ const FILE = repositoryPath("docs/src/images/game.png");
 const MAX_BYTES = 120_000;
 
 /** Narrow enough to stay readable on a phone. Its background stands out on white and dark pages. */
-const SCREEN = { width: 680, height: 510, colorScheme: "light" };
+const SCREEN = { name: "screenshot", width: 680, height: 510, colorScheme: "light" };
 
 /** In the page: asks every city in the last second with a cat, and ends with the cat's city. */
 async function askAllCities() {
@@ -27,7 +27,7 @@ async function askAllCities() {
   for (const city of [...CACHES, last]) await map.onCity(city);
 
   markCities("named", [last, PARIS]);
-  document.activeElement.blur();
+  /** @type {HTMLElement} */ (document.activeElement).blur();
 }
 
 // Pixels depend on the installed fonts, so this checks only the scene and the file size.

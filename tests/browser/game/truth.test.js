@@ -122,7 +122,7 @@ test("simulated readers fit the text and the line", async (t) => {
     assertNear(dogs, expectedDogs, 64, `dogs at TTL ${ttl}`);
 
     const waiting = readers.filter((reader) => reader.waits).length;
-    const share = 1 / (ttl + 1);
+    const share = 1 / (Number(ttl) + 1);
     const deviation = Math.sqrt(1000 * share * (1 - share));
     assert.ok(Math.abs(waiting - 1000 * share) <= 4 * deviation, `TTL ${ttl}: ${waiting} wait`);
   }

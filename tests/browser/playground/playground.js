@@ -9,8 +9,11 @@ import { Folder } from "../support/edgelag.js";
 export const FINISHED = "html[data-state=finished]";
 
 export class Playground extends Tab {
+  folder;
+  server;
+
   /** Waits for the first run: of `mine.toml` if there are `files`, or else of a new system. */
-  static async open(t, { screen = DESKTOP, files } = {}) {
+  static async open(t, { screen = DESKTOP, files = undefined } = {}) {
     const playground = await Playground.blank(t, screen);
     playground.folder = new Folder(files);
     playground.server = await playground.folder.serve(t, files ? "mine.toml" : "--only-playground");

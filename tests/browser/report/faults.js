@@ -30,7 +30,7 @@ export function findFaults(screenWidth) {
       const { left, right, width } = box(range);
       if (!words(node) || width === 0) continue;
 
-      const scale = parent.getScreenCTM?.().a ?? 1;
+      const scale = parent instanceof SVGGraphicsElement ? parent.getScreenCTM().a : 1;
       const size = parseFloat(getComputedStyle(parent).fontSize) * scale;
       if (size < 11.995) faults.add(`"${words(node)}" has ${size.toFixed(1)} px`);
 

@@ -40,7 +40,11 @@ export class Tab {
   messages = [];
   requests = [];
 
-  /** Opens a blank tab until the test `t` ends. `options` go to Playwright's `newPage`. */
+  /**
+   * Opens a blank tab until the test `t` ends. `options` go to Playwright's `newPage`.
+   * @template T
+   * @this {new (page: any) => T}
+   */
   static async blank(t, { width, height, colorScheme }, options = {}) {
     const viewport = { width, height };
     const isMobile = width < 600;

@@ -32,7 +32,7 @@ export function repositoryFile(path) {
   return readFileSync(repositoryPath(path), "utf8");
 }
 
-/** Parses CSV text into objects keyed by column name. */
+/** @returns {any[]} The rows of CSV text, as objects keyed by column name. */
 export function csvRows(csv) {
   return parse(csv, { columns: true });
 }
@@ -103,5 +103,5 @@ export async function fetchPlayground(server) {
 export async function fetchLessons(server) {
   const html = await fetchPlayground(server);
   const [, packed] = html.match(/data-file="library\.json"[^>]*>([^<]+)/);
-  return JSON.parse(inflateSync(Buffer.from(packed, "base64"))).lessons;
+  return JSON.parse(inflateSync(Buffer.from(packed, "base64")).toString()).lessons;
 }

@@ -27,4 +27,4 @@ export function startServer(options?: ServerOptions): Promise<Server>;
 export function binaryPath(): string;
 
 /** For Miniflare, which loads it by `plugin = { package = "edgelag", name = "edgelag" }`. */
-export const plugins: { edgelag: object };
+export const plugins: { edgelag: Record<string, any> };

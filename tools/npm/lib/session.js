@@ -29,7 +29,7 @@ function explanationText(read, { events, changes, advice }) {
 /** Opens a session of the server at `url`. */
 export function openSession(
   url,
-  { session = crypto.randomUUID(), namespace: defaultNamespace = "kv" } = {},
+  { session = String(crypto.randomUUID()), namespace: defaultNamespace = "kv" } = {},
 ) {
   let isClosed = false;
 

@@ -1,7 +1,8 @@
 // `edgelag/vitest` in Node.js, where a test file can start its own server.
 import { FOR_TESTS, sharedServer } from "./server.js";
-import { sessionOfTest } from "./vitest.js";
+import { sessionOfTest } from "./vitest-session.js";
 
+/** @param {import("./vitest.js").Options} options */
 export function staleKV({ scenario, args = [], ...options } = {}) {
   return sessionOfTest(() => serverUrl(scenario, args), options);
 }

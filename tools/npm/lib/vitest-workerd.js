@@ -1,8 +1,9 @@
 // `edgelag/vitest` in Cloudflare's Vitest integration. workerd cannot start programs, so
 // vitest-setup.js does that.
 import { inject } from "vitest";
-import { sessionOfTest } from "./vitest.js";
+import { sessionOfTest } from "./vitest-session.js";
 
+/** @param {import("./vitest.js").Options} options */
 export async function staleKV({ scenario, args, ...options } = {}) {
   const url = inject("edgelagUrl");
   if (!url) {

@@ -210,10 +210,12 @@ test("the pauses of a schedule let no value expire", () =>
 
 // After 50 s, the pauses let the value expire in the lagging store only; after 61 s, it has expired
 // in both.
-for (const [seconds, brief] of [
+/** @type {[number, string[]][]} */
+const cases = [
   [50, ["new-brief"]],
   [61, []],
-]) {
+];
+for (const [seconds, brief] of cases) {
   test(`lists are stale also ${seconds} s after the put of a value that lasts 60 s`, async () => {
     const { seen, staleReads } = await run({}, async (call) => {
       await call("PUT", "/new-brief?expiration_ttl=60", "x");

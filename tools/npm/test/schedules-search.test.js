@@ -47,10 +47,12 @@ test("shrinking finds exactly the reads that a failure needs, within its limit",
 });
 
 test("a failure that does not repeat, or needs no stale read, is no finding", async () => {
-  for (const [fails, message] of [
+  /** @type {[Function, RegExp][]} */
+  const cases = [
     [(run) => run === 1, /passed when it ran again/],
     [(run) => run > 0, /also without stale/],
-  ]) {
+  ];
+  for (const [fails, message] of cases) {
     let runs = 0;
     const run = ({ allowed = IDS }) => ({
       failed: fails(runs++),
@@ -60,7 +62,7 @@ test("a failure that does not repeat, or needs no stale read, is no finding", as
     });
     const result = await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} });
 
-    const { code, lines } = report(result, {});
+    const { code, lines } = report(result, { folder: undefined, repeat: undefined });
     assert.equal(code, 3);
     assert.match(lines.join("\n"), message);
   }

@@ -24,7 +24,7 @@ function binding(namespace) {
 
 async function suite(sessions) {
   const app = createApp(() => sessions);
-  const call = (method, path, { token, body } = {}) => {
+  const call = (method, path, { token = undefined, body = undefined } = {}) => {
     const request = new Request(`http://localhost${path}`, {
       method,
       body,

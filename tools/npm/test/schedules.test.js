@@ -66,6 +66,7 @@ test("the time limit ends the search after a schedule", async () => {
 
 // The codes are those of `edgelag test --help`.
 test("wrong arguments and the suite's own failures have the code 2", async () => {
+  /** @type {[string[], RegExp][]} */
   const cases = [
     [["npm", "test"], /after `--`/],
     [["--seed", "x", "--", "npm"], /--seed needs a whole number/],
@@ -86,8 +87,9 @@ test("Ctrl-C ends the children of the suite", { skip: process.platform === "win3
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
 
+  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
   // The connection stays open for as long as the grandchild lives.
-  const grandchild = `require("net").connect(${server.address().port}, "127.0.0.1")`;
+  const grandchild = `require("net").connect(${port}, "127.0.0.1")`;
   const child = start(
     script(
       `require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`,

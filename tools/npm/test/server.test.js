@@ -34,12 +34,14 @@ async function answers(url) {
   }
 }
 
-for (const [name, args, end] of [
+/** @type {[string, string[], Function][]} */
+const ENDINGS = [
   ["a process that ends", SCRIPT, (parent) => parent.stdin.end()],
   ["a process that is killed", SCRIPT, (parent) => parent.kill("SIGKILL")],
   ["the command that is killed", COMMAND, (parent) => parent.kill("SIGKILL")],
   ["the command that is interrupted", COMMAND, (parent) => parent.kill("SIGINT")],
-]) {
+];
+for (const [name, args, end] of ENDINGS) {
   test(`the server ends with ${name}`, { timeout: 30_000 }, async ({ signal }) => {
     const parent = spawn(process.execPath, args);
     const [line] = await once(createInterface(parent.stdout), "line");
@@ -59,7 +61,9 @@ test("a server that cannot start says why", async () => {
 test("the command has the version and the exit code of the program", () => {
   const run = (args, env) =>
     spawnSync(process.execPath, [command, ...args], { encoding: "utf8", env });
-  const { version } = JSON.parse(fs.readFileSync(new URL("../package.json", import.meta.url)));
+  const { version } = JSON.parse(
+    fs.readFileSync(new URL("../package.json", import.meta.url), "utf8"),
+  );
   assert.equal(run(["--version"]).stdout, `edgelag ${version}\n`);
   assert.equal(run(["--no-such-option"]).status, 2);
   assert.match(

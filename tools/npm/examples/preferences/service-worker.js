@@ -1,6 +1,6 @@
 // Preferences of users: GET /USER returns them, PUT /USER changes some of them. In the older
 // service-worker syntax.
-addEventListener("fetch", (event) => event.respondWith(answer(event.request)));
+addEventListener("fetch", (/** @type {any} */ event) => event.respondWith(answer(event.request)));
 
 async function answer(request) {
   const userId = decodeURIComponent(new URL(request.url).pathname.slice(1));

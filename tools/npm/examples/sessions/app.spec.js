@@ -2,7 +2,7 @@
 import { SELF } from "cloudflare:test";
 import { expect, it } from "vitest";
 
-const call = (method, path, { token, body } = {}) =>
+const call = (method, path, { token = undefined, body = undefined } = {}) =>
   SELF.fetch(`https://example.com${path}`, {
     method,
     body,

@@ -17,7 +17,7 @@ const TOOLS = [
  * Starts a tool in a process group. `printed(pattern)` waits for a match, and gives its first
  * group.
  */
-function start({ name, args, environment }, signal) {
+function start({ name, args, environment = {} }, signal) {
   const child = spawn(`node_modules/.bin/${name}`, args.split(" "), {
     env: { ...process.env, ...environment },
     detached: true,

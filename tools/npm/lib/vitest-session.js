@@ -16,7 +16,11 @@ async function explainFailure(store, task) {
   }
 }
 
-/** `staleKV` for the server whose address `serverUrl` gives. */
+/**
+ * `staleKV` for the server whose address `serverUrl` gives.
+ * @param {() => string | Promise<string>} serverUrl
+ * @param {import("./vitest.js").Options} options
+ */
 export async function sessionOfTest(serverUrl, { onTestFinished, ...options } = {}) {
   let store;
   async function finish({ task }) {

@@ -1,0 +1,31 @@
+// Names that exist only in a page, for the callbacks that tests evaluate there.
+
+declare var answerAt: any;
+declare var answersUntil: any;
+declare var answersWithCut: any;
+declare var answerToReader: any;
+declare var byId: any;
+declare var CACHES: any;
+declare var Chart: any;
+declare var current: any;
+declare var DIGITS: any;
+declare var FIRST_QUESTION: any;
+declare var go: any;
+declare var interpolate: any;
+declare var map: any;
+declare var markCities: any;
+declare var ORDER: any;
+declare var PARIS: any;
+declare var player: any;
+declare var pointsOf: any;
+declare var Readers: any;
+declare var readsPerFetch: any;
+declare var selected: any;
+declare var shareOfDogs: any;
+declare var simulation: any;
+declare var SPAN: any;
+declare var STORED: any;
+declare var TOKYO: any;
+declare var world: any;
+
+declare module "*/playback/world.js";
