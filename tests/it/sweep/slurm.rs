@@ -10,10 +10,11 @@ use crate::edgelag::{Folder, until};
 
 const TASKS: &str = "4";
 
-/// A hundred points with ten trials of a few milliseconds each.
+/// A hundred points with ten trials each. A shard takes seconds, which leaves time to kill it.
 const HUNDRED: &str = r#"seed = 3
 trials = 10
-duration = "4s"
+duration = "2h"
+sample = "off"
 require = ['latency{op="read"}.p99 < 70ms', 'stale_rate < 20%']
 [network]
 rtt.constant = "80ms"

@@ -39,7 +39,7 @@ const COMMANDS: [&str; 26] = [
     "run @quickstart.toml",
     "run @capacity-plan-cheapest.toml -v --trials 2 --set warmup=1s --set duration=20s",
     "why @quickstart.toml",
-    "why @user-preferences.toml --location London --set duration=400s",
+    "why @user-preferences.toml --location London --set duration=400s --trials 4",
     "why @quickstart.toml --location Atlantis",
 ];
 
