@@ -126,7 +126,9 @@ fn long_run(folder: &Folder) -> Edgelag {
 #[test]
 fn two_runs_do_not_share_a_folder() {
     let folder = Folder::with_small();
-    let mut first = long_run(&folder).start();
+    // It must finish no trial, which the last run would keep in a file of its own.
+    let endless = folder.edgelag("run small.toml -o out --threads 1 --set sample=off --trials 1");
+    let mut first = endless.set("duration=1000000s").cpu_limit(20).start();
     until("the lock", || folder.at("out/.edgelag.lock").exists());
     folder
         .edgelag("run small.toml -o out")
