@@ -87,6 +87,49 @@ test("the keyboard changes the system, Back undoes it, and the link restores it"
   playground.assertQuiet();
 });
 
+/** In the page: holds back the next link that is compressed or decompressed, until `release`. */
+function holdNextLink() {
+  const { arrayBuffer } = Response.prototype;
+  let onHeld, release;
+  const held = new Promise((resolve) => (onHeld = resolve));
+  const released = new Promise((resolve) => (release = resolve));
+
+  Response.prototype.arrayBuffer = async function () {
+    Response.prototype.arrayBuffer = arrayBuffer;
+    const bytes = await this.arrayBuffer();
+    onHeld();
+    await released;
+    return bytes;
+  };
+  return { held, release };
+}
+
+const LINK_ACTIONS = {
+  read: (playground) => playground.page.goBack(),
+  written: (playground) => playground.first("#share").click(),
+};
+
+for (const [name, act] of Object.entries(LINK_ACTIONS)) {
+  test(`a link that is still being ${name} does not undo a later navigation`, async (t) => {
+    const playground = await Playground.open(t);
+    const { page } = playground;
+    await playground.choose("Edge cache", "10 s TTL");
+    await playground.choose("Edge cache", "60 s TTL");
+
+    const link = await page.evaluateHandle(holdNextLink);
+    await act(playground);
+    await link.evaluate((it) => it.held);
+    await playground.goTo("quickstart");
+    const summary = await playground.text("#summary");
+
+    await link.evaluate((it) => it.release());
+    await playground.waitForRun();
+    assert.equal(await playground.text("#summary"), summary);
+    assert.equal(await page.evaluate(() => location.hash), "#quickstart");
+    playground.assertQuiet();
+  });
+}
+
 test("an impossible choice is explained, and the control returns to the scenario", async (t) => {
   const playground = await Playground.open(t);
   await playground.choose("Replicas", "Frankfurt");

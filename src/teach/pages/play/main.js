@@ -31,13 +31,13 @@ async function main() {
   new Completion(playground.editor, parse("schema.json"), library.presets);
   addSharing(playground);
   themeButton();
-  addEventListener("hashchange", () => playground.followAddress());
   document.documentElement.classList.add("ready");
 
   const { hash, search } = location;
   const isPresented = new URLSearchParams(search).has("present") || hash.includes(PRESENT);
   await playground.open(await firstScenario(library, given, isPresented));
   if (isPresented) playground.presentation.follow(hash.includes(PRESENT) ? hash : PRESENT);
+  addEventListener("hashchange", () => playground.followAddress());
 
   // Otherwise a reload would start the presentation again.
   if (search) history.replaceState(null, "", location.pathname + location.hash);

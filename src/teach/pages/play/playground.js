@@ -154,8 +154,9 @@ export class Playground {
 
   /** Writes the scenario into the address. A new entry of the history lets Back return. */
   async saveAddress({ isNewEntry = false } = {}) {
-    const address = (await addressOf(this.scenario, this.library)) + this.presentation.address;
-    if (address === location.hash) return;
+    const { scenario } = this;
+    const address = (await addressOf(scenario, this.library)) + this.presentation.address;
+    if (this.scenario !== scenario || address === location.hash) return;
 
     // Unlike a change of `location.hash`, these do not reopen the scenario.
     if (isNewEntry) history.pushState(null, "", address);
@@ -164,7 +165,13 @@ export class Playground {
 
   /** Follows the address after Back, Forward or a pasted link. */
   async followAddress() {
-    const scenario = await scenarioAt(location.hash, this.library);
+    const address = location.hash;
+    const scenario = await scenarioAt(address, this.library);
+
+    // Addresses decode in any order, and a pending change may write a new one. The latest wins.
+    await this.queue;
+    if (address !== location.hash) return;
+
     const isOpen = scenario?.name === this.scenario.name && scenario.text === this.scenario.text;
     if (scenario && !isOpen) await this.open(scenario);
     this.presentation.follow(location.hash);
