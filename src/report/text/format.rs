@@ -211,12 +211,14 @@ pub fn format_estimate(estimate: &Estimate, format_value: NumberFormat) -> Strin
     let is_symmetric = wider <= 1.5 * below.min(above);
     let leaves_range = (low >= 0.0 && value < wider) || (high <= 1.0 && value + wider > 1.0);
     if is_symmetric && !leaves_range {
-        plus_minus(&text, &format_value(wider))
+        return plus_minus(&text, &format_value(wider));
+    }
+
+    let ends = range(&format_value(low), &format_value(high));
+    if ends == text {
+        text
     } else {
-        format!(
-            "{text} ({})",
-            range(&format_value(low), &format_value(high))
-        )
+        format!("{text} ({ends})")
     }
 }
 
