@@ -6,7 +6,7 @@
 A comment `<!-- output: PARTS -->` before a `text` block names what the block shows of the output of
 the `sh` block above it. PARTS is `all`, or paragraphs, counted from 1: `2` or, for lines 1 to 4 of
 paragraph 2, `2:1-4`. Omitted parts appear as `…`. After `<!-- published: SCENARIO PARTS -->`, the
-block shows such parts of a published answer; after `<!-- tables: FILE NAME... -->`, these tables of
+block shows parts of a published summary; after `<!-- tables: FILE NAME... -->`, these tables of
 a scenario. After `<!-- table: NAME -->` comes a table from tables.py. With --check nothing is
 written, and the exit code is 1 if a page is out of date.
 
@@ -127,8 +127,8 @@ def scenario_tables(text, names):
 def quotation(block):
     """A block that quotes a file of the repository."""
     if block["kind"] == "published":
-        answer = ROOT / "results/published" / block["name"] / "summary.txt"
-        text = excerpt(answer.read_text(), block["parts"])
+        summary = ROOT / "results/published" / block["name"] / "summary.txt"
+        text = excerpt(summary.read_text(), block["parts"])
     else:
         scenario = ROOT / block["name"]
         text = scenario_tables(scenario.read_text(), block["parts"].split())

@@ -103,10 +103,10 @@ def plain(name):
     return "".join(letter for letter in text.lower() if letter.isalnum())
 
 
-def distance_km(place, city):
+def distance_km(location, city):
     """The distance on a great circle, by the haversine formula."""
-    lat = radians(float(place["lat"]))
-    lon = radians(float(place["lon"]))
+    lat = radians(float(location["lat"]))
+    lon = radians(float(location["lon"]))
     to_lat = radians(float(city["lat"]))
     to_lon = radians(float(city["lng"]))
 
@@ -118,14 +118,14 @@ def population(city):
     return float(city["population"])
 
 
-def city_of(place, cities):
+def city_of(location, cities):
     """The city of the database to which a location belongs."""
-    name = plain(CITIES.get(place["name"], place["city"]))
-    near = [city for city in cities if distance_km(place, city) < NAMESAKE_KM]
+    name = plain(CITIES.get(location["name"], location["city"]))
+    near = [city for city in cities if distance_km(location, city) < NAMESAKE_KM]
 
     candidates = [city for city in near if plain(city["city_ascii"]) == name]
     if not candidates:
-        candidates = [city for city in near if distance_km(place, city) < NEIGHBOR_KM]
+        candidates = [city for city in near if distance_km(location, city) < NEIGHBOR_KM]
     return max(candidates, key=population)
 
 
@@ -150,14 +150,14 @@ class Area:
 def areas_of_edges(cities):
     """The areas of all edge locations, with the populations of the database."""
     areas = {}
-    for place in read_csv(TOPOLOGY / "locations.csv"):
-        if place["kind"] != "edge":
+    for location in read_csv(TOPOLOGY / "locations.csv"):
+        if location["kind"] != "edge":
             continue
 
-        city = city_of(place, cities)
+        city = city_of(location, cities)
         thousands = min(round(population(city) / 1000), LISTED_BY_UN)
         area = areas.setdefault(city["id"], Area([], thousands, "SimpleMaps 2023"))
-        area.codes.append(place["name"])
+        area.codes.append(location["name"])
         area.codes.sort(key=lambda code: (code in SECOND, code))
     return list(areas.values())
 

@@ -44,7 +44,7 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
 
     let explained = inquiry.explain();
     let Some(plan) = explained.fix_plan() else {
-        print_answer(&explained, None, "", args)?;
+        print_explanation(&explained, None, "", args)?;
         return Ok(ExitCode::SUCCESS);
     };
 
@@ -71,7 +71,7 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         pluralize(file_count, "file"),
         display_path(destination.path())
     );
-    print_answer(&explained, fixes.as_ref(), &footer, args)?;
+    print_explanation(&explained, fixes.as_ref(), &footer, args)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -87,7 +87,7 @@ fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
 }
 
 /// Prints JSON, or the text for people and then `footer`.
-fn print_answer(
+fn print_explanation(
     explained: &Explained,
     fixes: Option<&FixComparison>,
     footer: &str,

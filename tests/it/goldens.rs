@@ -108,7 +108,7 @@ fn assert_formats_have_the_summary(scenario: &str) {
 /// The two shortest published comparisons.
 #[test]
 #[ignore = "slow"]
-fn json_and_markdown_have_the_published_answer() {
+fn json_and_markdown_have_the_published_summary() {
     assert_formats_have_the_summary("partition");
     assert_formats_have_the_summary("trace-replay");
 }
@@ -116,7 +116,7 @@ fn json_and_markdown_have_the_published_answer() {
 /// All other published scenarios with several cases.
 #[test]
 #[ignore = "slow"]
-fn before_release_json_and_markdown_have_all_published_answers() {
+fn before_release_json_and_markdown_have_all_published_summaries() {
     assert_formats_have_the_summary("flash-crowd");
     assert_formats_have_the_summary("policies-side-by-side");
     assert_formats_have_the_summary("cost-of-ttl");

@@ -349,7 +349,7 @@ fn users_who_wait_show_a_fault_in_their_throughput() {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_without_an_answer_warns_of_what_the_summary_would_say() {
+fn a_command_without_a_summary_warns_of_what_the_summary_would_say() {
     let folder = Folder::with_small().file(
         "s.toml",
         formatdoc! {"

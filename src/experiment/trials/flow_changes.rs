@@ -39,5 +39,5 @@ fn flows_beyond(tally: &FlowTally, step: usize) -> u64 {
         .iter()
         .flat_map(|step| step.failed)
         .sum();
-    tally.outcomes().intact + failed_later
+    tally.outcomes().succeeded + failed_later
 }

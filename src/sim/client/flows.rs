@@ -407,7 +407,7 @@ impl ClientHandler<'_, '_> {
                 tally.count_failed(ended.entered_at, ended.step(), cause, ended.weight);
             } else {
                 let time = self.context.now().since(ended.began);
-                tally.count_intact(ended.entered_at, time, ended.retries, ended.weight);
+                tally.count_success(ended.entered_at, time, ended.retries, ended.weight);
             }
             if let Some(times) = &self.context.trial.phase_times {
                 tally.count_in_phases(times, ended.began, failed, ended.weight);

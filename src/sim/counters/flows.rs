@@ -41,12 +41,12 @@ merge_fields!(FlowTally {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FlowOutcomes {
     /// Flows whose steps all succeeded.
-    pub intact: u64,
+    pub succeeded: u64,
     /// The others, in the order of [`FlowFailure::ALL`].
     pub failed: [u64; FlowFailure::ALL.len()],
 }
 
-merge_fields!(FlowOutcomes { intact, failed });
+merge_fields!(FlowOutcomes { succeeded, failed });
 
 impl FlowOutcomes {
     /// The number of failed flows, for any cause.
@@ -56,7 +56,7 @@ impl FlowOutcomes {
 
     /// The number of flows.
     pub fn count(&self) -> u64 {
-        self.intact + self.all_failed()
+        self.succeeded + self.all_failed()
     }
 }
 
@@ -89,7 +89,7 @@ impl FlowTally {
     }
 
     /// Counts a flow that began at `location` and succeeded after this time and this many retries.
-    pub(crate) fn count_intact(
+    pub(crate) fn count_success(
         &mut self,
         location: LocationIx,
         time: Duration,
@@ -100,7 +100,7 @@ impl FlowTally {
             return;
         }
 
-        self.locations[location].intact += weight;
+        self.locations[location].succeeded += weight;
         self.time.record_times(time.as_nanos(), weight);
 
         if self.retries.len() <= retries {
@@ -136,7 +136,7 @@ impl FlowTally {
             let outcomes = &mut stages[active.stage_at(began) as usize];
             match failed {
                 Some(cause) => outcomes.failed[cause as usize] += weight,
-                None => outcomes.intact += weight,
+                None => outcomes.succeeded += weight,
             }
         }
     }

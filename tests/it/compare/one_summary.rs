@@ -92,13 +92,13 @@ fn assert_one_summary_of(cases: usize) -> usize {
 
 #[test]
 #[ignore = "slow"]
-fn all_forms_give_one_answer() {
+fn all_forms_give_one_summary() {
     assert!(assert_one_summary_of(8) > 0);
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_forms_give_one_answer_to_100_comparisons() {
+fn all_forms_give_one_summary_of_100_comparisons() {
     let with_difference = assert_one_summary_of(100);
     assert!(with_difference > 33, "{with_difference} have a difference");
 }

@@ -275,7 +275,7 @@ arrivals.poisson = "30/s"
 
 /// SIN cannot reach the replica within the timeout, so it has no latency.
 #[test]
-fn a_city_without_answers_does_not_meet_a_threshold() {
+fn a_location_without_responses_does_not_pass_a_threshold() {
     let text = EXACT
         .replace("keys.count = 5", "keys.count = 5\ntimeout = '50ms'")
         .replace(r#"at = "SIN""#, "at = ['IAD', 'SIN']");

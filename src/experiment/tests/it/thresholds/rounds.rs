@@ -138,7 +138,7 @@ fn the_worst_city_is_the_objective() {
 /// If SIN is cut off, no case serves both locations. The latency of the other location is no
 /// objective.
 #[test]
-fn a_city_without_answers_leaves_the_objective_unknown() {
+fn a_location_without_responses_leaves_the_objective_unknown() {
     let text = formatdoc! {"
         {HUB}[fault.cut]
         what.partition.at = ['SIN']

@@ -94,7 +94,7 @@ fn in_one_log_a_later_write_never_appears_without_an_earlier_one() {
             failed_without_log += failed(&sample.without(fan_out).trial(), FlowFailure::TooOld);
         }
     });
-    assert!(failed_without_log > 100, "only {failed_without_log} broke");
+    assert!(failed_without_log > 100, "only {failed_without_log} failed");
 }
 
 /// The times of flows that read this number of keys at once.
@@ -140,8 +140,8 @@ fn parallel_reads_multiply_their_distribution_functions() {
 /// Asserts that each flow appears once in each of the counts that concern it.
 fn assert_counts_add_up(tally: &FlowTally) {
     let outcomes = tally.outcomes();
-    assert_eq!(tally.time.count(), outcomes.intact);
-    assert_eq!(tally.retries.iter().sum::<u64>(), outcomes.intact);
+    assert_eq!(tally.time.count(), outcomes.succeeded);
+    assert_eq!(tally.retries.iter().sum::<u64>(), outcomes.succeeded);
 
     for cause in FlowFailure::ALL {
         let at_steps = tally.steps.iter().map(|step| step.failed[cause as usize]);
@@ -151,7 +151,7 @@ fn assert_counts_add_up(tally: &FlowTally) {
 
 #[test]
 #[ignore = "slow"]
-fn each_flow_that_begins_ends_intact_or_failed() {
+fn each_flow_that_begins_succeeds_or_fails() {
     let mut causes = [0; FlowFailure::ALL.len()];
     let scenarios = troubled()
         .always(Feature::Flows)
@@ -237,7 +237,7 @@ fn leader_that_confirms(context: &Context) -> Part {
 /// A read that begins after a write has ended finds it, or fails.
 #[test]
 fn stores_with_fresh_reads_never_miss_an_own_write() {
-    let mut intact = 0;
+    let mut succeeded = 0;
     let scenarios = Scenarios::any_policy()
         .policies(&[policy::single, policy::strict_quorum, leader_that_confirms])
         .allow(&[Feature::Outages, Feature::Faults]);
@@ -248,7 +248,7 @@ fn stores_with_fresh_reads_never_miss_an_own_write() {
         let trial = with_flow(sample, &steps).trial();
 
         assert_eq!(all_failed(&trial), failed(&trial, FlowFailure::Error));
-        intact += begun(&trial) - all_failed(&trial);
+        succeeded += begun(&trial) - all_failed(&trial);
     });
-    assert!(intact > 5_000, "only {intact} were intact");
+    assert!(succeeded > 5_000, "only {succeeded} succeeded");
 }
