@@ -46,7 +46,7 @@ pub(super) fn chart(verdict: String, scenario_title: &str, values: &[Validated])
 fn pair(block: usize, value: &Validated) -> Pair {
     let (remark, tone) = match value.verdict {
         Conformity::Pass => ("", Tone::Neutral),
-        Conformity::Inconclusive => ("undecided", Tone::Neutral),
+        Conformity::Inconclusive => ("inconclusive", Tone::Neutral),
         Conformity::Fail => ("differs", Tone::Failed),
     };
 
@@ -94,7 +94,7 @@ fn footnote(omitted: &[Conformity]) -> String {
     let mut counts = Vec::new();
     for (verdict, adjective) in [
         (Conformity::Fail, "differing"),
-        (Conformity::Inconclusive, "undecided"),
+        (Conformity::Inconclusive, "inconclusive"),
         (Conformity::Pass, "agreeing"),
     ] {
         let count = omitted.iter().filter(|&&other| other == verdict).count();

@@ -49,9 +49,9 @@ pub(super) fn exit_codes() -> String {
 
     let mut page = head(
         "Exit codes",
-        "`edgelag run` ends with one of the following codes, and so do the other commands. For \
-         `validate`, 1 means that the simulation does not fit, and 3 that more samples are needed. \
-         `report` ends with 5 if trials are missing, so that the results are partial.",
+        "All commands use the exit codes of `edgelag run`. For `validate`, 1 means that the \
+         simulation does not match the measurements, and 3 that more samples are needed. \
+         `report` exits with 5 if trials are missing and the results are partial.",
     );
 
     page += "\n| Code | Meaning |\n|---|---|\n";
@@ -81,8 +81,8 @@ Every run has a map. The other charts depend on its question.
 
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
-    let about = "The command `run` writes these files into the \
-                 results folder. Start with `report.html`. A table without rows is not written. \
+    let about = "`edgelag run` writes these files to the \
+                 results folder. Start with `report.html`. Empty tables are omitted. \
                  CSV files use UTF-8, commas and decimal points.";
     let mut page = head("Files", about);
     page += "\n| File | Content |\n|---|---|\n";
@@ -98,9 +98,9 @@ pub(super) fn files() -> String {
         );
     }
 
-    page += "| `*.svg` | The [charts](#charts) of the page, one in each file. With `--png` also as PNG. |\n";
-    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it; \
-             all that the page shows; and the SHA-256 of each other file. A file that you have \
+    page += "| `*.svg` | The [charts](#charts) of the report, one per file. `--png` adds PNG copies. |\n";
+    page += "| `run.json` | The scenario, seed, version and command that reproduce the run; \
+             the report's data; and the SHA-256 of every other file. A file that you have \
              edited is replaced only with `--force`. |\n";
     page += CHARTS;
 
@@ -127,8 +127,8 @@ pub(super) fn metrics() -> String {
                  and deletes. `read.p99` is short for `read.latency.p99`. Without an operation, \
                  `stale_rate` is that of reads, `throughput` is the sum, `error_rate` and `latency` \
                  apply to reads and to writes, and otherwise the worst operation counts.\n\n\
-                 *Independent* names the events that count as independent where a share is 0 or 1: \
-                 one late write, for example, makes many stale reads. All other intervals rest on \
+                 *Independent* names the events that count as independent when a rate is 0 or 1: \
+                 one late write, for example, causes many stale reads. All other intervals come from \
                  independent trials.";
 
     let mut page = head("Metrics", about);

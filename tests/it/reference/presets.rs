@@ -8,25 +8,25 @@ use super::pages::head;
 
 const ABOUT: &str = "\
 A preset describes a real system, but not all of its values are known. `edgelag list presets NAME`
-prints a preset with its sources, and with a mark at each value:
+prints a preset with its sources, and marks where each value comes from:
 
 - **Published**: a source states the value.
-- **Measured**: we or others have measured it.
-- **Fitted**: it was chosen so that a published figure is met. That figure is then no test of the preset.
-- **Assumed**: nothing published or measured fixes it, or only a bound. Replace it if you know better.
+- **Measured**: we or others measured it.
+- **Fitted**: it was chosen to match a published result, so that result does not validate the preset.
+- **Assumed**: the sources give no value, or only a bound. Replace it if you have better data.
 
-A word stands in several columns if it covers several values, such as the service times of reads and of writes. Users,
-keys and their rates are examples in all presets, and are not listed.
+A term appears in several columns if it covers several values, such as read and write service times. Clients, keys, and
+request rates are only examples, and are not listed.
 
 ## Assumptions in a summary
 
-The line `Assumed` of a summary lists the assumed values of its presets, except those that you have set yourself. To see whether one
+A summary's `Assumed` line lists the assumed values of its presets, unless you override them. To see whether one
 matters, vary it with `--vary`.";
 
 pub(super) fn page() -> String {
     let mut page = head("Presets", ABOUT);
 
-    page += "\n## All presets\n\n*Checked* is the day on which the preset was last held against \
+    page += "\n## All presets\n\n*Checked* is the date when the preset was last verified against \
              its sources.\n\n\
              | Preset | Published | Measured | Fitted | Assumed | Checked |\n\
              |---|---|---|---|---|---|\n";

@@ -4,7 +4,7 @@ import { h } from "../common/dom.js";
 import { controlElement } from "./controls.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
 
-const THRESHOLD_STATUS_WORDS = { pass: "✓ met", fail: "✗ missed", inconclusive: "? not proven" };
+const THRESHOLD_STATUS_WORDS = { pass: "✓ pass", fail: "✗ fail", inconclusive: "? inconclusive" };
 
 export class LessonTask {
   /** The outcomes so far, by their choices as JSON. */
