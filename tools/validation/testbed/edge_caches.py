@@ -5,11 +5,12 @@ The origin is part of the testbed, and so knows each version exactly.
 
 import asyncio
 import collections
+import itertools
 
 from . import http
 from .distributions import sampler
 from .scenarios import faults_of, period
-from .setup import Setup
+from .setup import Overhead, Setup
 from .traffic import Lookup, Traffic
 from .units import names, seconds, share
 
@@ -158,7 +159,18 @@ class EdgeCaches(Setup):
 
     def services(self):
         [edge, *_] = self.edges
+        # A miss in the cache next to the origin fills only one tier.
+        [innermost, *_] = self.caches
+        unused_keys = itertools.count(-1, -1)
+
+        def miss():
+            return self.read(innermost, next(unused_keys))
+
+        def read_origin():
+            return self.origin.get("/0")
+
         return {
             "site.edges.service.hit": lambda: self.read(edge, 0),
-            "site.origin.service.read": lambda: self.origin.get("/0"),
+            "site.edges.service.fill": Overhead(miss, read_origin),
+            "site.origin.service.read": read_origin,
         }

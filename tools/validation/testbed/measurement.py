@@ -8,6 +8,7 @@ from . import clients, clock, flows, workload
 from .estimates import quantile
 from .operations import Log
 from .scenarios import faults_of, period, warmup_of
+from .setup import Overhead
 from .traffic import Traffic
 from .units import names, seconds
 
@@ -100,18 +101,24 @@ async def service_time(work):
 
     Returns the distribution of its duration, as a scenario writes it.
     """
-    durations = []
-    for _ in range(SERVICE_REQUESTS):
-        await asyncio.sleep(SERVICE_PAUSE)
-        start = clock.now()
-        await work()
-        durations.append(clock.now() - start)
+    durations = [await time_once(work) for _ in range(SERVICE_REQUESTS)]
 
     points = []
     for share in SERVICE_SHARES:
         nanoseconds = quantile(durations, share) * 1e9
         points.append(f'{{ at = {share}, value = "{nanoseconds:.0f}ns" }}')
     return f"{{ quantiles = [{', '.join(points)}] }}"
+
+
+async def time_once(work):
+    """How many seconds some work takes after a pause."""
+    if isinstance(work, Overhead):
+        return max(0, await time_once(work.whole) - await time_once(work.part))
+
+    await asyncio.sleep(SERVICE_PAUSE)
+    start = clock.now()
+    await work()
+    return clock.now() - start
 
 
 def client_timeout(scenario):

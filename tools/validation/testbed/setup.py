@@ -2,9 +2,18 @@
 
 import asyncio
 import contextlib
+from collections.abc import Callable
+from typing import NamedTuple
 
 from . import clock
 from .network import Network
+
+
+class Overhead(NamedTuple):
+    """Work that cannot be done alone. Its service time is that of `whole` minus that of `part`."""
+
+    whole: Callable
+    part: Callable
 
 
 class Setup:
@@ -64,7 +73,7 @@ class Setup:
     def services(self):
         """Service times to measure while the processes are idle.
 
-        Returns keys of the scenario, each with a function that does the work once.
+        Returns keys of the scenario, each with a function that does the work once, or an `Overhead`.
         """
         return {}
 
