@@ -24,6 +24,13 @@ export EDGELAG=$target/release/edgelag
 step actionlint
 step tools/site.sh "$@"
 
+# Predictions against real stores. They come early, because a busy machine can make them fail.
+step cargo test --release --workspace --all-features --no-run
+tools/validation/install.sh redis-server nginx-light postgresql
+step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
+step tools/validation/validate.py --edgelag "$EDGELAG" --short
+step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
+
 # All tests of Rust, with the long statistics and a Slurm cluster.
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
@@ -39,12 +46,6 @@ step tools/interruptions.py 100 --edgelag "$EDGELAG"
 
 # Cloudflare's tools, in the versions for the Node.js in PATH. Those for Node.js 20 differ from later ones.
 step tools/npm/test/integrations/run.sh "$EDGELAG"
-
-# Predictions beside real stores.
-tools/validation/install.sh redis-server nginx-light postgresql
-step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
-step tools/validation/validate.py --edgelag "$EDGELAG" --short
-step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
 
 # Coverage-guided fuzzing: 15 minutes of one core for each reader of input.
 step xargs -n 1 -P "$(nproc)" tools/fuzz/run.py 900 <<<"scenario trace measurements history"
