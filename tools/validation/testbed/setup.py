@@ -73,7 +73,8 @@ class Setup:
     def services(self):
         """Service times to measure while the processes are idle.
 
-        Returns keys of the scenario, each with a function that does the work once, or an `Overhead`.
+        Returns keys of the scenario, each with a function that does the work once, or an
+        `Overhead`.
         """
         return {}
 
