@@ -7,7 +7,7 @@ use serde::Serialize;
 use edgelag_experiment::{
     Candidate, Compared, Decision, MetricValue, Missing, SolvedValue, Status,
 };
-use edgelag_model::case::{Metric, Selection};
+use edgelag_model::case::{MetricKey, MetricSelector};
 use edgelag_report::{Bundle, Extent, sample_in_words};
 
 use crate::estimate::Estimate;
@@ -157,9 +157,9 @@ impl MetricEntry {
         let asked = thresholds.chain(objective).chain(decision.shown()).cloned();
 
         let candidates = &decision.candidates;
-        let is_known = |&metric: &Metric| candidates.iter().any(|it| it.value(metric).is_ok());
-        let others = Metric::all().filter(is_known).map(Selection::new);
-        let selections: Vec<Selection> = asked.chain(others).unique().collect();
+        let is_known = |&metric: &MetricKey| candidates.iter().any(|it| it.value(metric).is_ok());
+        let others = MetricKey::all().filter(is_known).map(MetricSelector::new);
+        let selections: Vec<MetricSelector> = asked.chain(others).unique().collect();
 
         let pairs = candidates.iter().cartesian_product(&selections);
         pairs
@@ -167,18 +167,18 @@ impl MetricEntry {
             .collect()
     }
 
-    fn new(candidate: &Candidate, selection: &Selection) -> MetricEntry {
+    fn new(candidate: &Candidate, selection: &MetricSelector) -> MetricEntry {
         let reading = candidate.value(selection);
         let value = reading.as_ref().ok();
         let interval = value.and_then(|value| value.estimate.interval);
 
         MetricEntry {
             case: candidate.assessment.case.clone(),
-            metric: selection.metric.name(),
+            metric: selection.metric.to_string(),
             namespace: value.and_then(MetricValue::namespace_in_files),
             location: value.and_then(|value| value.location.clone()),
             phase: value.and_then(|value| Some(value.phase.as_ref()?.to_string())),
-            unit: selection.metric.unit().in_files().name(),
+            unit: selection.metric.unit().name(),
             value: value.map(|value| value.estimate.value),
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),

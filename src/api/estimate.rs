@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use edgelag_experiment::Row;
-use edgelag_model::case::Measure;
+use edgelag_model::case::MetricKey;
 use edgelag_report::with_unit;
 use edgelag_stats as stats;
 
@@ -47,7 +47,7 @@ pub struct Estimate {
     pub phase: String,
     /// The typed form of `op`, `metric` and `stat`, which selects the format.
     #[serde(skip)]
-    measure: Measure,
+    measure: MetricKey,
 }
 
 impl Estimate {

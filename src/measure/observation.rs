@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use edgelag_model::case::{MetricDefinition, MetricName, MetricUnit};
+use edgelag_model::case::{MetricDefinition, MetricName, Unit};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::Estimate;
 
@@ -34,8 +34,8 @@ impl Observation {
     }
 
     /// The unit of the value, as in `edgelag list metrics`.
-    pub fn unit(&self) -> MetricUnit {
-        MetricDefinition::from_name(self.metric).map_or(MetricUnit::Seconds, |metric| metric.unit)
+    pub fn unit(&self) -> Unit {
+        MetricDefinition::from_name(self.metric).map_or(Unit::Seconds, |metric| metric.unit)
     }
 
     /// The statistic `rate` of a metric of reads.

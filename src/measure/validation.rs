@@ -6,7 +6,7 @@ use edgelag_base::NamespaceIx;
 use edgelag_base::dist::PercentileKey;
 use edgelag_base::math::hypot;
 use edgelag_experiment::{CaseSummary, CaseTrials, FailureMetrics, per_trial};
-use edgelag_model::case::{MetricDefinition, MetricName, MetricUnit, OpLabel};
+use edgelag_model::case::{MetricDefinition, MetricName, OpLabel, Unit};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, weighted_quantiles};
 
@@ -53,7 +53,7 @@ pub struct Validated {
     /// The predicted value.
     pub(crate) predicted: Estimate,
     /// The unit of both, as in `edgelag list metrics`.
-    pub unit: MetricUnit,
+    pub unit: Unit,
     /// Whether they agree; inconclusive if there are too few samples.
     pub verdict: Conformity,
 }
@@ -79,11 +79,11 @@ impl Validated {
 fn tolerance(measured: &Observation, predicted: &Estimate) -> f64 {
     let relative = RELATIVE_TOLERANCE * predicted.value;
     match measured.unit() {
-        MetricUnit::Number => SHARE_TOLERANCE,
-        MetricUnit::Seconds if measured.metric == MetricName::Latency.name() => {
+        Unit::Share => SHARE_TOLERANCE,
+        Unit::Seconds if measured.metric == MetricName::Latency.name() => {
             relative.max(LATENCY_TOLERANCE_SECONDS)
         }
-        MetricUnit::Seconds => relative.max(VISIBILITY_TOLERANCE_SECONDS),
+        Unit::Seconds => relative.max(VISIBILITY_TOLERANCE_SECONDS),
         _ => relative,
     }
 }

@@ -1,7 +1,7 @@
 //! Runs scenarios through the library, up to the checks of their thresholds.
 
 use edgelag_experiment::{self as experiment, Assessment, Check, MetricValue, Results};
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_sim::Execution;
 
 use crate::fixtures::thresholds::requiring;
@@ -27,7 +27,7 @@ pub fn check(threshold: &str, text: &str) -> Check {
 
 /// The first check about this metric.
 #[track_caller]
-pub fn check_of(assessment: &Assessment, metric: Metric) -> &Check {
+pub fn check_of(assessment: &Assessment, metric: MetricKey) -> &Check {
     let mut checks = assessment.checks.iter();
     checks
         .find(|check| check.threshold.selection.metric == metric)

@@ -3,7 +3,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Scope, Summary};
-use edgelag_model::case::{Case, Measure, MetricDefinition, MetricName, Stat};
+use edgelag_model::case::{Case, MetricDefinition, MetricKey, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_sim::counters::{NamespaceTally, Observations, StationTally};
@@ -144,7 +144,7 @@ pub fn metric_named(name: &str) -> MetricName {
 
 /// The measure with these names in `summary.csv`. Fails the test if there is none.
 #[track_caller]
-pub fn measure(op: &str, metric: &str, stat: &str) -> Measure {
+pub fn measure(op: &str, metric: &str, stat: &str) -> MetricKey {
     let metric = metric_named(metric);
     let Some(&op) = metric
         .definition()
@@ -158,7 +158,11 @@ pub fn measure(op: &str, metric: &str, stat: &str) -> Measure {
     let Some(stat) = Stat::from_name(stat) else {
         panic!("there is no statistic `{stat}`");
     };
-    Measure { op, metric, stat }
+    MetricKey {
+        op,
+        name: metric,
+        stat,
+    }
 }
 
 /// Finds estimates by their names in `summary.csv`.

@@ -199,7 +199,7 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
         return [label, published, "no data".to_owned(), String::new()];
     };
 
-    let measure = threshold.selection.metric.main_measure();
+    let measure = threshold.selection.metric;
     let published = Estimate::without_interval(threshold.limit, 1, 1);
     let measured = row.estimate;
     [

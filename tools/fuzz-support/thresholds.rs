@@ -3,7 +3,7 @@
 use rand::RngExt;
 
 use edgelag_base::Rng;
-use edgelag_model::case::{METRICS, Metric};
+use edgelag_model::case::{METRICS, MetricKey};
 
 use crate::random::one_of;
 
@@ -21,7 +21,7 @@ pub(crate) fn threshold(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = labels(rng);
     let name = if rng.random_bool(0.5) {
-        one_of(&Metric::all().collect::<Vec<_>>(), rng).name()
+        one_of(&MetricKey::all().collect::<Vec<_>>(), rng).to_string()
     } else {
         metric.name.to_owned()
     };

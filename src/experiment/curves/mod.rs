@@ -9,7 +9,7 @@ mod staleness;
 mod timeline;
 mod visibility;
 
-use edgelag_model::case::{MetricUnit, Phase};
+use edgelag_model::case::{Phase, Unit};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::NamespaceTally;
 use edgelag_sim::oracle::Cause;
@@ -136,18 +136,16 @@ edgelag_base::named! {
 
 impl TimelineMetric {
     /// The unit of its values.
-    pub fn unit(self) -> MetricUnit {
+    pub fn unit(self) -> Unit {
         match self {
             Self::StaleRate
             | Self::HitRatio
             | Self::ReadErrorRate
             | Self::WriteErrorRate
-            | Self::Utilization
-            | Self::QueueLength => MetricUnit::Number,
-            Self::ReadLatencyMean | Self::ReadLatencyP99 => MetricUnit::Seconds,
-            Self::ReadThroughput | Self::WriteThroughput | Self::OriginRequests => {
-                MetricUnit::PerSecond
-            }
+            | Self::Utilization => Unit::Share,
+            Self::QueueLength => Unit::Count,
+            Self::ReadLatencyMean | Self::ReadLatencyP99 => Unit::Seconds,
+            Self::ReadThroughput | Self::WriteThroughput | Self::OriginRequests => Unit::PerSecond,
         }
     }
 }

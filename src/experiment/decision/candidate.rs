@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use edgelag_model::case::{
-    Better, Case, LocationFilter, Measure, Metric, MetricName, OpLabel, Period, Reach, Selection,
+    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, OpLabel, Period, Reach,
     Stat, UnknownQueue,
 };
 use edgelag_sim::oracle::Cause;
@@ -93,7 +93,7 @@ impl<'a> Candidate<'a> {
     ///
     /// # Errors
     /// Why it has none. A value that is unknown in one case may be the worst of all.
-    pub fn value(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
+    pub fn value(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
         let selection = selection.into();
 
         let mut values = Vec::new();
@@ -114,7 +114,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// The main cause of [`Candidate::value`]; `None` if that is zero, or the metric has no causes.
-    pub fn main_cause(&self, selection: &Selection) -> Option<MainCause> {
+    pub fn main_cause(&self, selection: &MetricSelector) -> Option<MainCause> {
         let cases = self.cases.iter();
         let (results, value) = cases
             .filter_map(|results| Some((results, results.value(selection).ok()?)))
@@ -143,7 +143,7 @@ impl<'a> CaseResults<'a> {
     /// request succeeded at these locations.
     pub fn mean_latency_at(
         &self,
-        overall: &Selection,
+        overall: &MetricSelector,
         locations: &[String],
     ) -> Option<MetricValue> {
         let scope = self.metrics().get(overall).ok()?.scope();
@@ -152,7 +152,7 @@ impl<'a> CaseResults<'a> {
             .iter()
             .find(|it| scope.namespace() == Some(&it.namespace))?;
 
-        let measures = overall.metric.measures();
+        let measures = overall.metric.row_keys();
         let parts = faults.latencies.iter().filter(|part| {
             scope.phase() == Some(&part.phase)
                 && measures.iter().any(|it| it.op == OpLabel::Op(part.op))
@@ -161,9 +161,9 @@ impl<'a> CaseResults<'a> {
         Some(MetricValue::new(pooled_mean(parts)?, &scope))
     }
 
-    fn value(&self, selection: &Selection) -> Result<MetricValue, Missing> {
+    fn value(&self, selection: &MetricSelector) -> Result<MetricValue, Missing> {
         match &selection.period {
-            Period::Incident(fault) if selection.metric == Metric::RECOVERY => {
+            Period::Incident(fault) if selection.metric == MetricKey::RECOVERY => {
                 self.recovery_from(fault).ok_or(Missing::NotSimulated)
             }
             _ => self.metrics().get(selection),
@@ -185,12 +185,12 @@ impl<'a> CaseResults<'a> {
         MetricValue::worst(values, |seconds| seconds)
     }
 
-    fn main_cause(&self, selection: &Selection, value: &MetricValue) -> Option<MainCause> {
+    fn main_cause(&self, selection: &MetricSelector, value: &MetricValue) -> Option<MainCause> {
         let scope = value.scope();
         let cause = match selection.metric {
-            Metric::StaleRate => self.cause_of_stale_reads(&scope)?,
-            Metric::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
-            Metric::LostWrites => self.cause_of_lost_writes(value),
+            MetricKey::STALE_RATE => self.cause_of_stale_reads(&scope)?,
+            MetricKey::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
+            MetricKey::LOST_WRITES => self.cause_of_lost_writes(value),
             metric => {
                 let scopes = match &selection.locations {
                     LocationFilter::Side(codes) => {
@@ -232,9 +232,9 @@ impl<'a> CaseResults<'a> {
     }
 
     fn cause_of_lost_writes(&self, lost: &MetricValue) -> Cause {
-        let measure = Measure {
-            metric: MetricName::SupersededWrites,
-            ..Metric::LostWrites.main_measure()
+        let measure = MetricKey {
+            name: MetricName::SupersededWrites,
+            ..MetricKey::LOST_WRITES
         };
         let mut namespaces = self.case.namespaces.iter();
         let namespace = namespaces.find(|it| lost.namespace.as_ref() == Some(&it.name));
@@ -246,14 +246,14 @@ impl<'a> CaseResults<'a> {
     }
 
     /// The cause that the most operations or flows of a metric fail for.
-    fn cause_of_failures(&self, metric: Metric, scopes: &[Scope]) -> Option<Stat> {
-        let whole = metric.main_measure();
+    fn cause_of_failures(&self, metric: MetricKey, scopes: &[Scope]) -> Option<Stat> {
+        let whole = metric;
         if whole.stat.is_cause() {
             return None;
         }
 
         let failures = |cause: Stat| -> f64 {
-            let measures = metric.measures().into_iter().map(|it| it.with_stat(cause));
+            let measures = metric.row_keys().into_iter().map(|it| it.with_stat(cause));
             let rows = measures
                 .cartesian_product(scopes)
                 .filter_map(|(it, scope)| self.summary.get(scope, it));

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_model::case::{Objective, Selection, Threshold};
+use edgelag_model::case::{MetricSelector, Objective, Threshold};
 use edgelag_scenario::Scenario;
 
 use super::candidate::{Candidate, CaseResults};
@@ -74,7 +74,7 @@ impl<'a> Decision<'a> {
     }
 
     /// The metrics of `show` in all cases, each once.
-    pub fn shown(&self) -> Vec<&'a Selection> {
+    pub fn shown(&self) -> Vec<&'a MetricSelector> {
         let all = self.candidates.iter().flat_map(|it| &it.case().shown);
         all.unique().collect()
     }

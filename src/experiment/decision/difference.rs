@@ -1,6 +1,6 @@
 //! When two values of a metric differ.
 
-use edgelag_model::case::{Better, Metric, Unit};
+use edgelag_model::case::{Better, MetricKey, Unit};
 use edgelag_stats::{Outcomes, difference};
 
 use super::metrics::MetricValue;
@@ -11,13 +11,13 @@ const MIN_GAP: f64 = 0.05;
 
 /// The one rule for whether two cases differ: the interval of their difference excludes zero, and
 /// the gap exceeds 5%.
-pub fn are_different(metric: Metric, a: &MetricValue, b: &MetricValue) -> bool {
+pub fn are_different(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> bool {
     let (low, high) = difference_range(metric, a, b);
     (low > 0.0 || high < 0.0) && has_gap(metric, a.value(), b.value())
 }
 
 /// Whether more trials may show that two values differ, although they do not so far.
-pub(super) fn may_differ(metric: Metric, a: &MetricValue, b: &MetricValue) -> bool {
+pub(super) fn may_differ(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> bool {
     let (low, high) = difference_range(metric, a, b);
     let may_have_gap = |gap: f64| has_gap(metric, a.value(), (a.value() + gap).max(0.0));
     // The interval of a maximum ends at a bound, which no trial moves.
@@ -28,7 +28,7 @@ pub(super) fn may_differ(metric: Metric, a: &MetricValue, b: &MetricValue) -> bo
 
 /// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
 /// Values that have none for each trial, such as maxima, are compared by their own intervals.
-fn difference_range(metric: Metric, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
+fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
     /// With fewer, the trials can agree on a rare event by chance.
     const MANY_TRIALS: u32 = 10;
 
@@ -49,10 +49,10 @@ fn difference_range(metric: Metric, a: &MetricValue, b: &MetricValue) -> (f64, f
 
 /// A percentile of too few operations has no interval. It is about the slowest of them, and only
 /// shows differences by a multiple. With a single trial, all values count as they are.
-fn plausible_range(metric: Metric, value: &MetricValue) -> (f64, f64) {
+fn plausible_range(metric: MetricKey, value: &MetricValue) -> (f64, f64) {
     const FACTOR: f64 = 2.0;
 
-    let is_percentile = metric.main_measure().stat.quantile().is_some();
+    let is_percentile = metric.stat.quantile().is_some();
     if is_percentile && value.estimate.interval.is_none() && value.estimate.trials > 1 {
         return (value.value() / FACTOR, value.value() * FACTOR);
     }
@@ -60,7 +60,7 @@ fn plausible_range(metric: Metric, value: &MetricValue) -> (f64, f64) {
 }
 
 /// Whether two values are far enough apart to matter, if both are exact.
-pub fn has_gap(metric: Metric, a: f64, b: f64) -> bool {
+pub fn has_gap(metric: MetricKey, a: f64, b: f64) -> bool {
     let has_resolution = matches!(metric.unit(), Unit::Share | Unit::Seconds);
     if has_resolution && a.max(b) < RESOLUTION {
         return false;

@@ -6,8 +6,8 @@ use indexmap::IndexMap;
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Better, Case, Flow, Incident, Independent, LocationFilter, Measure, Metric, MetricName,
-    OpLabel, Period, Phase, Selection, Stage, Stat,
+    Better, Case, Combine, Flow, Incident, Independent, LocationFilter, MetricKey, MetricName,
+    MetricSelector, OpLabel, Period, Phase, Stage, Stat,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
@@ -254,7 +254,7 @@ impl<'a> CaseMetrics<'a> {
     ///
     /// # Errors
     /// No selected namespace or location has a value, or the worst one may lack it.
-    pub fn get(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
+    pub fn get(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
         let selection = selection.into();
         let mut parts = self.parts(&selection);
 
@@ -282,7 +282,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The metric in each location that has a value, in the order of the case's locations.
-    pub fn by_location(&self, selection: impl Into<Selection>) -> Vec<MetricValue> {
+    pub fn by_location(&self, selection: impl Into<MetricSelector>) -> Vec<MetricValue> {
         let selection = selection.into();
         let mut values = Vec::new();
         for location in &self.case.locations {
@@ -316,9 +316,9 @@ impl<'a> CaseMetrics<'a> {
 
     /// The metric in each selected namespace, location and phase; at least one part. Those to which
     /// the metric does not apply are left out, unless it applies to none.
-    pub(super) fn parts(&self, selection: &Selection) -> Vec<MetricPart> {
+    pub(super) fn parts(&self, selection: &MetricSelector) -> Vec<MetricPart> {
         if let Some(queue) = &self.summary.unknown_queue
-            && queue.affects(selection.metric.main_measure())
+            && queue.affects(selection.metric)
         {
             return vec![Err(Missing::Untested(Lack::Queue))];
         }
@@ -354,7 +354,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The codes of the selected locations; `None` stands for all together.
-    fn locations_of<'s>(&'s self, selection: &'s Selection) -> Vec<Option<&'s str>> {
+    fn locations_of<'s>(&'s self, selection: &'s MetricSelector) -> Vec<Option<&'s str>> {
         match &selection.locations {
             LocationFilter::One(code) if selection.metric.is_of_sites() => {
                 let all = &self.case.locations;
@@ -376,7 +376,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The selected phases; `None` stands for the whole run.
-    fn phases_of(&self, selection: &Selection) -> Vec<Option<Phase>> {
+    fn phases_of(&self, selection: &MetricSelector) -> Vec<Option<Phase>> {
         let phase = match &selection.period {
             Period::Usual => return self.usual_phases(selection),
             Period::WholeRun => None,
@@ -394,7 +394,7 @@ impl<'a> CaseMetrics<'a> {
     /// The periods in which a threshold on a metric must hold, besides the whole run: before,
     /// during and after each incident. Empty if the selection names a period, or has values only
     /// for the whole run.
-    pub(super) fn periods_to_check(&self, selection: &Selection) -> Vec<Period> {
+    pub(super) fn periods_to_check(&self, selection: &MetricSelector) -> Vec<Period> {
         if !self.has_incidents || selection.period != Period::Usual || !selection.has_phases() {
             return Vec::new();
         }
@@ -413,7 +413,7 @@ impl<'a> CaseMetrics<'a> {
 
     /// Whether a threshold on the selection must hold during incidents, but only the whole run is
     /// known.
-    pub(super) fn lacks_phases(&self, selection: &Selection) -> bool {
+    pub(super) fn lacks_phases(&self, selection: &MetricSelector) -> bool {
         self.has_incidents
             && selection.period == Period::Usual
             && selection.metric.is_diluted_by_calm()
@@ -428,7 +428,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
-    fn usual_phases(&self, selection: &Selection) -> Vec<Option<Phase>> {
+    fn usual_phases(&self, selection: &MetricSelector) -> Vec<Option<Phase>> {
         let mut phases = Vec::new();
         if self.has_incidents && selection.is_taken_during_incidents() {
             phases.clone_from(&self.incidents().phases);
@@ -446,7 +446,7 @@ impl<'a> CaseMetrics<'a> {
         self.case.namespaces.iter().any(|namespace| {
             let scope = Scope::for_namespace(&namespace.name).in_phase(phase.clone());
             OpKind::ALL.into_iter().any(|kind| {
-                let answered = self.row(&scope, Measure::rate(kind, MetricName::Throughput));
+                let answered = self.row(&scope, MetricKey::rate(kind, MetricName::Throughput));
                 answered.is_some() || self.has_no_responses(&scope, kind)
             })
         })
@@ -454,12 +454,12 @@ impl<'a> CaseMetrics<'a> {
 
     fn parts_at(
         &self,
-        selection: &Selection,
+        selection: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
         let metric = selection.metric;
-        if metric.main_measure().metric == MetricName::Egress {
+        if metric.name == MetricName::Egress {
             return self.values_of_rows(metric, &narrowed(Scope::ALL, location, phase));
         }
         if metric.is_of_sites() {
@@ -494,11 +494,11 @@ impl<'a> CaseMetrics<'a> {
 
     fn parts_of_namespace(
         &self,
-        metric: Metric,
+        metric: MetricKey,
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<MetricPart> {
-        let is_ruled_out = self.case.rules_out(index, metric.main_measure());
+        let is_ruled_out = self.case.rules_out(index, metric);
         let parts = self
             .estimates_of_namespace(metric, index, scope)
             .into_iter();
@@ -509,39 +509,29 @@ impl<'a> CaseMetrics<'a> {
 
     fn estimates_of_namespace(
         &self,
-        metric: Metric,
+        metric: MetricKey,
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<MetricPart> {
-        match metric {
-            _ if metric.main_measure().metric == MetricName::ErrorRate => {
-                vec![self.failed(metric, scope)]
-            }
-            _ if metric.main_measure().metric == MetricName::Throughput => {
-                vec![total(self.values_of_rows(metric, scope))]
-            }
-            Metric::Write(stat) => {
-                let together = Measure {
-                    op: OpLabel::AllWrites,
-                    metric: MetricName::Latency,
-                    stat,
-                };
-                match self.row(scope, together) {
-                    Some(row) => vec![Ok(MetricValue::new(row.sampled(), scope))],
-                    None => self.values_of_rows(metric, scope),
-                }
-            }
-            Metric::MAX_STALENESS => self.longest_staleness(scope),
-            _ if metric.main_measure().metric == MetricName::LongestOutage => {
+        match metric.definition().combine {
+            Combine::Sum => vec![total(self.values_of_rows(metric, scope))],
+            Combine::Pooled if metric.stat.is_rate() => vec![self.failed(metric, scope)],
+            // Percentiles can't be pooled after the fact, so a mix of operations has its own row.
+            Combine::Pooled => match self.row(scope, metric) {
+                Some(row) => vec![Ok(MetricValue::new(row.sampled(), scope))],
+                None => self.values_of_rows(metric, scope),
+            },
+            Combine::Worst if metric == MetricKey::MAX_STALENESS => self.longest_staleness(scope),
+            Combine::Worst if metric.name == MetricName::LongestOutage => {
                 self.unanswered_times(metric, index, scope)
             }
-            _ => self.values_of_rows(metric, scope),
+            Combine::Worst => self.values_of_rows(metric, scope),
         }
     }
 
     fn longest_staleness(&self, scope: &Scope) -> Vec<MetricPart> {
         let parts = self
-            .values_of_rows(Metric::MAX_STALENESS, scope)
+            .values_of_rows(MetricKey::MAX_STALENESS, scope)
             .into_iter();
         let with_bound = |time: MetricValue| {
             let (_, bound) = time.range();
@@ -553,13 +543,13 @@ impl<'a> CaseMetrics<'a> {
     /// The outages, with what rare operations may have left unseen.
     fn unanswered_times(
         &self,
-        metric: Metric,
+        metric: MetricKey,
         index: NamespaceIx,
         scope: &Scope,
     ) -> Vec<MetricPart> {
         let incidents = &self.incidents().all;
         let mut parts = self.values_of_rows(metric, scope);
-        for (part, measure) in parts.iter_mut().zip(metric.measures()) {
+        for (part, measure) in parts.iter_mut().zip(metric.row_keys()) {
             if let Ok(time) = part
                 && !time.is_at_least
             {
@@ -573,7 +563,7 @@ impl<'a> CaseMetrics<'a> {
     /// The metric at each station of a location that works for a selected namespace.
     fn parts_of_stations(
         &self,
-        selection: &Selection,
+        selection: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
@@ -600,11 +590,11 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// One part for each measure of the metric.
-    fn values_of_rows(&self, metric: Metric, scope: &Scope) -> Vec<MetricPart> {
+    fn values_of_rows(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
-        for mut measure in metric.measures() {
+        for mut measure in metric.row_keys() {
             // A phase has only its mean load.
-            if metric == Metric::Utilization && scope.phase().is_some() {
+            if metric == MetricKey::PEAK_UTILIZATION && scope.phase().is_some() {
                 measure.stat = Stat::Rate;
             }
             parts.push(match self.row(scope, measure) {
@@ -619,24 +609,24 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The share of the metric's operations that got no response.
-    fn failed(&self, metric: Metric, scope: &Scope) -> MetricPart {
+    fn failed(&self, metric: MetricKey, scope: &Scope) -> MetricPart {
         let failed = metric
-            .measures()
+            .row_keys()
             .into_iter()
             .filter_map(|measure| self.error_rate(scope, measure))
             .reduce(|all, next| all.pooled_with(&next))
-            .ok_or_else(|| self.why_no_operations(scope, &metric.measures()))?;
+            .ok_or_else(|| self.why_no_operations(scope, &metric.row_keys()))?;
         Ok(MetricValue::new(failed, scope))
     }
 
-    fn error_rate(&self, scope: &Scope, measure: Measure) -> Option<SampledEstimate> {
+    fn error_rate(&self, scope: &Scope, measure: MetricKey) -> Option<SampledEstimate> {
         if let Some(row) = self.row(scope, measure) {
             return Some(row.sampled());
         }
 
         // The summary has no error rate if nothing failed or can fail.
-        let throughput = Measure {
-            metric: MetricName::Throughput,
+        let throughput = MetricKey {
+            name: MetricName::Throughput,
             stat: Stat::Rate,
             ..measure
         };
@@ -646,8 +636,8 @@ impl<'a> CaseMetrics<'a> {
         Some(no_errors)
     }
 
-    fn why_no_row(&self, scope: &Scope, measure: Measure) -> Missing {
-        match (measure.metric, measure.op) {
+    fn why_no_row(&self, scope: &Scope, measure: MetricKey) -> Missing {
+        match (measure.name, measure.op) {
             (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
             _ if measure.definition().tested_by.needs_hazards() => {
                 Missing::Untested(Lack::Provocation)
@@ -666,13 +656,13 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Tells operations that the case does not have from those that only missed an incident.
-    fn why_no_operations(&self, scope: &Scope, measures: &[Measure]) -> Missing {
+    fn why_no_operations(&self, scope: &Scope, measures: &[MetricKey]) -> Missing {
         let (Some(namespace), Some(phase)) = (scope.namespace(), scope.phase()) else {
             return Missing::NotSimulated;
         };
 
         let whole_run = Scope::for_namespace(namespace);
-        let occurs = |&measure: &Measure| match measure.metric {
+        let occurs = |&measure: &MetricKey| match measure.name {
             MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
             _ => self.row(&whole_run, measure).is_some(),
         };
@@ -684,7 +674,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Whether the measure is about staleness, and the scenario never writes to the namespace.
-    fn lacks_writes(&self, scope: &Scope, measure: Measure) -> bool {
+    fn lacks_writes(&self, scope: &Scope, measure: MetricKey) -> bool {
         let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
             |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
@@ -696,16 +686,16 @@ impl<'a> CaseMetrics<'a> {
 
     /// Whether any operation of this kind succeeded.
     pub(super) fn has_answers(&self, scope: &Scope, kind: OpKind) -> bool {
-        self.row(scope, Measure::rate(kind, MetricName::Throughput))
+        self.row(scope, MetricKey::rate(kind, MetricName::Throughput))
             .is_some_and(|row| row.estimate.value > 0.0)
     }
 
     fn has_no_responses(&self, scope: &Scope, kind: OpKind) -> bool {
-        self.row(scope, Measure::rate(kind, MetricName::ErrorRate))
+        self.row(scope, MetricKey::rate(kind, MetricName::ErrorRate))
             .is_some_and(|row| row.estimate.value == 1.0)
     }
 
-    pub(super) fn row(&self, scope: &Scope, measure: Measure) -> Option<&'a Row> {
+    pub(super) fn row(&self, scope: &Scope, measure: MetricKey) -> Option<&'a Row> {
         self.summary.get(scope, measure)
     }
 }
@@ -716,7 +706,7 @@ impl CaseMetrics<'_> {
     /// the cause of what others experience. Beside them it counts only if it is named, or fails.
     fn parts_of_flows(
         &self,
-        selection: &Selection,
+        selection: &MetricSelector,
         location: Option<&str>,
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
@@ -740,38 +730,36 @@ impl CaseMetrics<'_> {
         parts
     }
 
-    fn part_of_flow(&self, metric: Metric, flow: &Flow, scope: &Scope) -> MetricPart {
-        let Some(row) = self.row(scope, metric.main_measure()) else {
+    fn part_of_flow(&self, metric: MetricKey, flow: &Flow, scope: &Scope) -> MetricPart {
+        let Some(row) = self.row(scope, metric) else {
             return Err(self.why_no_flow_row(metric, flow, scope));
         };
 
         if row.estimate.value == 0.0 && self.lacks_changes(metric, &flow.name) {
             return Err(Missing::Untested(Lack::Changes));
         }
-        let is_ruled_out = metric.counts_failed_flows()
-            && self
-                .case
-                .rules_out_failures(flow, metric.main_measure().stat);
+        let is_ruled_out =
+            metric.counts_failed_flows() && self.case.rules_out_failures(flow, metric.stat);
         guaranteed_if(Ok(MetricValue::new(row.sampled(), scope)), is_ruled_out)
     }
 
     /// Whether the metric depends on changes, and none has put the flows of a client to the test.
-    pub(super) fn lacks_changes(&self, metric: Metric, client: &str) -> bool {
-        let changes = self.row(&Scope::for_flow(client), Measure::FLOW_CHANGES);
-        metric.main_measure().definition().independent == Independent::Changes
+    pub(super) fn lacks_changes(&self, metric: MetricKey, client: &str) -> bool {
+        let changes = self.row(&Scope::for_flow(client), MetricKey::FLOW_CHANGES);
+        metric.definition().independent == Independent::Changes
             && changes.is_some_and(|changes| changes.estimate.n == 0)
     }
 
-    fn why_no_flow_row(&self, metric: Metric, flow: &Flow, scope: &Scope) -> Missing {
+    fn why_no_flow_row(&self, metric: MetricKey, flow: &Flow, scope: &Scope) -> Missing {
         let whole_run = Scope::for_flow(&flow.name);
-        let has_row = |metric: Metric| self.row(&whole_run, metric.main_measure()).is_some();
+        let has_row = |metric: MetricKey| self.row(&whole_run, metric).is_some();
         let is_during = scope
             .phase()
             .is_some_and(|phase| phase.stage == Stage::During);
 
-        match metric.main_measure().metric {
+        match metric.name {
             // No flow was measured.
-            _ if !has_row(Metric::FlowFailures) && !has_row(Metric::FLOW_P50) => {
+            _ if !has_row(MetricKey::FLOW_FAILURES) && !has_row(MetricKey::FLOW_P50) => {
                 Missing::NotSimulated
             }
             MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,

@@ -2,7 +2,7 @@
 //! rounding is part of the decision.
 
 use edgelag_base::math::{log10, pow};
-use edgelag_model::case::{Metric, Unit};
+use edgelag_model::case::{MetricKey, MetricName, Unit};
 
 /// Shares and seconds below this are too small to show: 0.01% and 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
@@ -72,12 +72,9 @@ impl TimeUnit {
 
 impl Rounded {
     /// Rounds a metric value. With `extra_digits`, no value is too small to show.
-    pub fn from_metric(metric: Metric, value: f64, extra_digits: u8) -> Rounded {
+    pub fn from_metric(metric: MetricKey, value: f64, extra_digits: u8) -> Rounded {
         // No response is instant; the model merely leaves out what happens within a location.
-        let is_latency = matches!(
-            metric,
-            Metric::FlowTime(_) | Metric::Read(_) | Metric::Write(_)
-        );
+        let is_latency = matches!(metric.name, MetricName::FlowTime | MetricName::Latency);
         if is_latency && value == 0.0 {
             return Rounded::new(Unit::Seconds, f64::MIN_POSITIVE, 0);
         }
@@ -123,7 +120,7 @@ impl Rounded {
 }
 
 /// The extra digits that a value needs, so that it does not read the same as its limit.
-pub fn digits_to_distinguish(metric: Metric, value: f64, limit: f64) -> u8 {
+pub fn digits_to_distinguish(metric: MetricKey, value: f64, limit: f64) -> u8 {
     let differ_with = |&digits: &u8| {
         Rounded::from_metric(metric, value, digits) != Rounded::from_metric(metric, limit, digits)
     };

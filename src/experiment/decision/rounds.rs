@@ -4,7 +4,7 @@
 //! case. Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Metric, Selection, Tail, Threshold, Unit};
+use edgelag_model::case::{MetricKey, MetricSelector, Tail, Threshold, Unit};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
@@ -17,7 +17,11 @@ use crate::trials::CaseTrials;
 
 /// The metrics that every summary leads with. The median latency is left out: it is either precise
 /// at once, or it lies between the latencies of two locations, where no number of trials helps.
-const MAIN_METRICS: [Metric; 3] = [Metric::FlowFailures, Metric::StaleRate, Metric::READ_P99];
+const MAIN_METRICS: [MetricKey; 3] = [
+    MetricKey::FLOW_FAILURES,
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P99,
+];
 
 /// A value is precise if its interval stays within this share of it, so that its first digit holds.
 const PRECISION: f64 = 0.2;
@@ -65,7 +69,7 @@ impl Standing {
         let mut main = shown
             .filter(|it| !it.metric.is_maximum())
             .cloned()
-            .chain(MAIN_METRICS.map(Selection::new));
+            .chain(MAIN_METRICS.map(MetricSelector::new));
         let is_precise = main.all(|it| is_precise(&it, &metrics));
         Standing {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
@@ -175,7 +179,7 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
     }
 }
 
-fn is_precise(selection: &Selection, metrics: &CaseMetrics) -> bool {
+fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {
     let mut values = metrics.parts(selection).into_iter().flatten();
     values.all(|value| {
         let Some((low, high)) = value.estimate.interval else {
@@ -212,7 +216,7 @@ fn is_in_reach(threshold: &Threshold, value: &MetricValue, metrics: &CaseMetrics
     let Some(index) = namespace_index(value, metrics) else {
         return false;
     };
-    if threshold.selection.metric != Metric::MAX_STALENESS || value.is_unbounded() {
+    if threshold.selection.metric != MetricKey::MAX_STALENESS || value.is_unbounded() {
         return false;
     }
 

@@ -2,7 +2,7 @@
 //! before the first one that gets no response, and end after the last one.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, Incident, Measure, OpLabel, Population, Stat, Timing};
+use edgelag_model::case::{Case, Incident, MetricKey, OpLabel, Population, Stat, Timing};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::ThinTraffic;
 use edgelag_stats::Estimate;
@@ -19,7 +19,7 @@ pub(super) fn unseen_seconds(
     case: &Case,
     incidents: &[Incident],
     namespace: NamespaceIx,
-    measure: Measure,
+    measure: MetricKey,
     time: &Estimate,
 ) -> f64 {
     // For a maximum, it is enough that one trial sees the whole time.

@@ -2,7 +2,7 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Incident, Metric, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
+    Incident, MetricKey, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
 };
 use edgelag_model::workload::OpKind;
 
@@ -23,7 +23,7 @@ pub(super) fn lack(
     }
 
     if let Some(namespace) = namespace_of(value, metrics)
-        && metric.main_measure().metric == MetricName::Staleness
+        && metric.name == MetricName::Staleness
         && has_unread_caches(namespace, metrics)
     {
         return Some(Lack::Reads);
@@ -76,10 +76,10 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
 }
 
 /// Whether a threshold for this metric asks what faults and peaks do, if a case has any.
-fn is_about_incidents(metric: Metric) -> bool {
+fn is_about_incidents(metric: MetricKey) -> bool {
     metric.has_phases()
         || matches!(
-            metric.main_measure().metric,
+            metric.name,
             MetricName::LostWrites
                 | MetricName::LongestOutage
                 | MetricName::QueueRejections

@@ -4,7 +4,7 @@
 use indexmap::IndexMap;
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{MetricName, MetricUnit, Stat};
+use edgelag_model::case::{MetricName, Stat, Unit};
 use edgelag_model::faults::Fault;
 use edgelag_stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
 
@@ -31,7 +31,7 @@ edgelag_base::named! {
 
 impl RecoveryMetric {
     /// The unit of its values.
-    pub fn unit(self) -> MetricUnit {
+    pub fn unit(self) -> Unit {
         self.in_summary().definition().unit
     }
 

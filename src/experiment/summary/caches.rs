@@ -1,7 +1,7 @@
 //! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
 
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
 
@@ -18,35 +18,41 @@ pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     }
 
     let first = per_trial(tallies, |tally| (tally.first.hits, tally.first.requests));
-    table.add_share(Measure::HIT_RATIO, &first);
+    table.add_share(MetricKey::HIT_RATIO, &first);
 
     let coalesced = per_trial(tallies, |tally| {
         (tally.first.coalesced, tally.first.requests)
     });
     table.add_share(
-        Measure::rate(OpKind::Read, MetricName::CoalescedRatio),
+        MetricKey::rate(OpKind::Read, MetricName::CoalescedRatio),
         &coalesced,
     );
 
     let edge = per_trial(tallies, |tally| {
         (tally.later_edge.hits, tally.later_edge.requests)
     });
-    table.add_share(Measure::rate(OpKind::Read, MetricName::EdgeHitRatio), &edge);
+    table.add_share(
+        MetricKey::rate(OpKind::Read, MetricName::EdgeHitRatio),
+        &edge,
+    );
 
     let upper = per_trial(tallies, |tally| (tally.upper.hits, tally.upper.requests));
     table.add_share(
-        Measure::rate(OpKind::Read, MetricName::UpperHitRatio),
+        MetricKey::rate(OpKind::Read, MetricName::UpperHitRatio),
         &upper,
     );
 
     let requests = per_trial(tallies, |tally| tally.origin_requests);
     table.add_per_second(
-        Measure::rate(OpKind::Read, MetricName::OriginRequests),
+        MetricKey::rate(OpKind::Read, MetricName::OriginRequests),
         &requests,
     );
 
     let bytes = per_trial(tallies, |tally| tally.origin_bytes);
-    table.add_per_second(Measure::rate(OpKind::Read, MetricName::OriginBytes), &bytes);
+    table.add_per_second(
+        MetricKey::rate(OpKind::Read, MetricName::OriginBytes),
+        &bytes,
+    );
 }
 
 /// Adds the requests to the replicas in the busiest slice of the timeline after the warm-up.
@@ -66,7 +72,7 @@ pub(super) fn add_origin_peak(table: &mut ScopeTable, tallies: &[&NamespaceTally
     };
 
     table.add(
-        Measure::rate(OpKind::Read, MetricName::OriginPeak),
+        MetricKey::rate(OpKind::Read, MetricName::OriginPeak),
         per_second(&peaks, slice_seconds),
     );
 }
@@ -74,7 +80,7 @@ pub(super) fn add_origin_peak(table: &mut ScopeTable, tallies: &[&NamespaceTally
 /// Adds the requests that timers sent to the replicas.
 pub(super) fn add_polls(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let polls = per_trial(tallies, |tally| tally.polls);
-    table.add_per_second(Measure::rate(OpKind::Read, MetricName::Polls), &polls);
+    table.add_per_second(MetricKey::rate(OpKind::Read, MetricName::Polls), &polls);
 }
 
 /// Adds the purges of edge caches, if there were any.
@@ -82,7 +88,7 @@ pub(super) fn add_purges(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let purges = per_trial(tallies, |tally| tally.edge_purges);
     if purges.iter().any(|&sent| sent > 0) {
         table.add_per_second(
-            Measure::rate(OpKind::Write, MetricName::EdgePurges),
+            MetricKey::rate(OpKind::Write, MetricName::EdgePurges),
             &purges,
         );
     }
@@ -106,25 +112,28 @@ pub(super) fn add_capacity(
     }
 
     let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
-    table.add_share(Measure::rate(OpKind::Read, MetricName::ByteHitRatio), &hits);
+    table.add_share(
+        MetricKey::rate(OpKind::Read, MetricName::ByteHitRatio),
+        &hits,
+    );
 
     if case.measures_evictions() {
         let evictions = per_trial(&caches, |cache| cache.evictions);
         table.add_per_second(
-            Measure::for_all_ops(MetricName::Evictions, Stat::Rate),
+            MetricKey::for_all_ops(MetricName::Evictions, Stat::Rate),
             &evictions,
         );
     }
 
     let entries = per_trial(&caches, |cache| (cache.entries as f64, 1));
     table.add_mean(
-        Measure::for_all_ops(MetricName::CacheEntries, Stat::Mean),
+        MetricKey::for_all_ops(MetricName::CacheEntries, Stat::Mean),
         &entries,
     );
 
     let bytes = per_trial(&caches, |cache| (cache.bytes as f64, 1));
     table.add_mean(
-        Measure::for_all_ops(MetricName::CacheBytes, Stat::Mean),
+        MetricKey::for_all_ops(MetricName::CacheBytes, Stat::Mean),
         &bytes,
     );
 }

@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_model::case::{Measure, MetricName, Phase, RowSelection, UnknownQueue};
+use edgelag_model::case::{MetricKey, MetricName, Phase, RowSelection, UnknownQueue};
 
 use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
@@ -25,7 +25,7 @@ pub struct CaseSummary {
     /// First the rows of the whole run, then those of phases.
     rows: Vec<Row>,
     whole_run_count: usize,
-    position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>>,
+    position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>>,
     positions_by_metric: FxHashMap<MetricName, Vec<usize>>,
 }
 
@@ -66,7 +66,8 @@ impl CaseSummary {
     }
 
     fn from_rows(outcome: &CaseTrials, rows: Vec<Row>) -> CaseSummary {
-        let mut position_by_key: FxHashMap<Scope, FxHashMap<Measure, usize>> = FxHashMap::default();
+        let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =
+            FxHashMap::default();
         let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
         for (position, row) in rows.iter().enumerate() {
             let in_scope = position_by_key.entry(row.scope().clone()).or_default();
@@ -112,7 +113,7 @@ impl CaseSummary {
     }
 
     /// One estimate, in constant time; `None` if nothing was measured for it.
-    pub fn get(&self, scope: &Scope, measure: Measure) -> Option<&Row> {
+    pub fn get(&self, scope: &Scope, measure: MetricKey) -> Option<&Row> {
         let &position = self.position_by_key.get(scope)?.get(&measure)?;
         Some(&self.rows[position])
     }

@@ -1,6 +1,6 @@
 //! Concurrent writes: lost updates, siblings, and timestamps in the wrong order.
 
-use edgelag_model::case::{Measure, MetricName, Namespace, Stat};
+use edgelag_model::case::{MetricKey, MetricName, Namespace, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally};
 use edgelag_stats::Estimate;
@@ -19,14 +19,14 @@ pub(super) fn add_updates(
     let blind = per_trial(&updates, |trial| (trial.blind, trial.committed));
     let overwritten = per_trial(&updates, |trial| (trial.overwritten, trial.committed));
 
-    let lost = Measure::rate(OpKind::Update, MetricName::LostUpdates);
+    let lost = MetricKey::rate(OpKind::Update, MetricName::LostUpdates);
     if namespace.conflicts.merges() {
         table.add_share(lost, &overwritten);
     } else {
         table.add_share(lost, &blind);
     }
     table.add_share(
-        Measure::rate(OpKind::Update, MetricName::OverwrittenUpdates),
+        MetricKey::rate(OpKind::Update, MetricName::OverwrittenUpdates),
         &overwritten,
     );
 }
@@ -41,14 +41,17 @@ pub(super) fn add_siblings(table: &mut ScopeTable, tallies: &[&NamespaceTally]) 
         }
 
         let returned = per_trial(&siblings, |trial| (trial.returned as f64, trial.reads));
-        table.add_mean(Measure::mean(op, MetricName::Siblings), &returned);
+        table.add_mean(MetricKey::mean(op, MetricName::Siblings), &returned);
 
         let several = per_trial(&siblings, |trial| (trial.several, trial.reads));
-        table.add_share(Measure::rate(op, MetricName::Siblings), &several);
+        table.add_share(MetricKey::rate(op, MetricName::Siblings), &several);
 
         let most = siblings.iter().map(|trial| trial.most).max().unwrap_or(0);
         let estimate = Estimate::without_interval(f64::from(most), tallies.len(), reads);
-        table.add_observed(Measure::new(op, MetricName::Siblings, Stat::Max), estimate);
+        table.add_observed(
+            MetricKey::new(op, MetricName::Siblings, Stat::Max),
+            estimate,
+        );
     }
 }
 
@@ -56,7 +59,7 @@ pub(super) fn add_siblings(table: &mut ScopeTable, tallies: &[&NamespaceTally]) 
 pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let kept = per_trial(tallies, |tally| tally.updates_kept.as_fraction());
     table.add_share(
-        Measure::rate(OpKind::Update, MetricName::IncrementsKept),
+        MetricKey::rate(OpKind::Update, MetricName::IncrementsKept),
         &kept,
     );
 }
@@ -65,7 +68,7 @@ pub(super) fn add_increments_kept(table: &mut ScopeTable, tallies: &[&NamespaceT
 pub(super) fn add_superseded_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let superseded = per_trial(tallies, |tally| tally.superseded.as_pair());
     table.add_share(
-        Measure::rate(OpKind::Write, MetricName::SupersededWrites),
+        MetricKey::rate(OpKind::Write, MetricName::SupersededWrites),
         &superseded,
     );
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use itertools::Itertools;
 
 use edgelag_base::{LocationIx, StationIx, geography::great_circle_km};
-use edgelag_model::case::{Case, Measure, Namespace};
+use edgelag_model::case::{Case, MetricKey, Namespace};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
 use edgelag_model::workload::OpKind;
@@ -69,11 +69,11 @@ fn add_bills(table: &mut ScopeTable, bills: &[Bill]) {
     };
 
     let totals: Vec<f64> = per_trial(bills, |bill| bill.values().sum());
-    table.add(Measure::MONTHLY_COST, mean_cost(&totals));
+    table.add(MetricKey::MONTHLY_COST, mean_cost(&totals));
 
     for item in first.keys() {
         let costs = per_trial(bills, |bill| bill[item]);
-        table.add(Measure::cost_of(*item), mean_cost(&costs));
+        table.add(MetricKey::cost_of(*item), mean_cost(&costs));
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::iter::zip;
 
-use edgelag_model::case::{Measure, MetricName, OpLabel, Stat, WRITE_KINDS};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::LocationTally;
 use edgelag_stats::{Estimate, Histogram, SampledEstimate, weighted_quantiles};
@@ -70,9 +70,9 @@ pub(super) fn add_mean(
         (trial.sum() as f64 / NANOS_PER_SECOND, trial.count())
     });
     table.add_mean(
-        Measure {
+        MetricKey {
             op,
-            metric,
+            name: metric,
             stat: Stat::Mean,
         },
         &sums,
@@ -104,7 +104,11 @@ pub(super) fn add_weighted_percentiles(
 ) {
     for Percentile { stat, nanos } in percentiles(table, weight, metric, trials) {
         table.add(
-            Measure { op, metric, stat },
+            MetricKey {
+                op,
+                name: metric,
+                stat,
+            },
             Some(nanos.in_unit(NANOS_PER_SECOND)),
         );
     }
@@ -125,9 +129,9 @@ pub(super) fn add_maximum(
     let estimate =
         Estimate::without_interval(longest as f64 / NANOS_PER_SECOND, trials.len(), count);
     table.add_observed(
-        Measure {
+        MetricKey {
             op,
-            metric,
+            name: metric,
             stat: Stat::Max,
         },
         estimate,

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::Failure;
-use edgelag_model::case::{Case, Measure, MetricName};
+use edgelag_model::case::{Case, MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, OpTally};
 
@@ -98,7 +98,7 @@ pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, tallies: &[&Loc
     }
 
     let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
-    table.add_per_second(Measure::rate(op, MetricName::Throughput), &answered);
+    table.add_per_second(MetricKey::rate(op, MetricName::Throughput), &answered);
 }
 
 /// Adds hedges, the error rate, retries and the failures by reason, as far as they are `reported`.
@@ -115,7 +115,7 @@ pub(super) fn add_failures(
 
     if reported.is_hedged {
         let hedges = per_trial(&trials, |trial| (trial.hedges, trial.started()));
-        table.add_per_operation(Measure::mean(op, MetricName::Hedges), &hedges);
+        table.add_per_operation(MetricKey::mean(op, MetricName::Hedges), &hedges);
     }
     if !reported.may_fail {
         return;
@@ -124,18 +124,18 @@ pub(super) fn add_failures(
     let errors = per_trial(&trials, |trial| {
         (trial.failed.iter().sum(), trial.started())
     });
-    table.add_share(Measure::rate(op, MetricName::ErrorRate), &errors);
+    table.add_share(MetricKey::rate(op, MetricName::ErrorRate), &errors);
 
     if reported.is_retried {
         let retries = per_trial(&trials, |trial| (trial.retries, trial.started()));
-        table.add_per_operation(Measure::mean(op, MetricName::Retries), &retries);
+        table.add_per_operation(MetricKey::mean(op, MetricName::Retries), &retries);
     }
 
     for failure in Failure::ALL {
         let index = failure as usize;
         if reported.kinds[index] {
             let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(Measure::errors_by(op, failure), &failed);
+            table.add_share(MetricKey::errors_by(op, failure), &failed);
         }
     }
 }
@@ -143,13 +143,16 @@ pub(super) fn add_failures(
 /// Adds the share of committed writes that faults destroyed.
 pub(super) fn add_lost_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
     let lost = per_trial(tallies, |tally| (tally.lost_writes, tally.commits));
-    table.add_share(Measure::rate(OpKind::Write, MetricName::LostWrites), &lost);
+    table.add_share(
+        MetricKey::rate(OpKind::Write, MetricName::LostWrites),
+        &lost,
+    );
 }
 
 /// Adds the recovery from all faults of the namespace at this position.
 pub(super) fn add_recovery(table: &mut ScopeTable, outcome: &CaseTrials, namespace: usize) {
     for estimate in recovery_estimates(outcome, namespace) {
-        let measure = Measure::for_all_ops(estimate.metric.in_summary(), estimate.stat);
+        let measure = MetricKey::for_all_ops(estimate.metric.in_summary(), estimate.stat);
         table.add(measure, Some(estimate.sampled));
     }
 }

@@ -2,7 +2,7 @@
 //! they repeat a step.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Flow, FlowFailure, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Flow, FlowFailure, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_sim::counters::{FlowOutcomes, FlowTally};
 use edgelag_stats::Estimate;
 
@@ -97,12 +97,12 @@ impl<'a> FlowTrials<'a> {
         if self.flow.has_fallback() {
             let counts = per_trial(&self.tallies, |it| (it.fallbacks, it.outcomes().count()));
             table.add_share(
-                Measure::for_all_ops(MetricName::FlowFallbacks, Stat::Rate),
+                MetricKey::for_all_ops(MetricName::FlowFallbacks, Stat::Rate),
                 &counts,
             );
         }
         if let Some(changes) = &self.changes {
-            table.add_per_second(Measure::FLOW_CHANGES, changes);
+            table.add_per_second(MetricKey::FLOW_CHANGES, changes);
         }
         table.into_rows()
     }
@@ -151,13 +151,13 @@ impl<'a> FlowTrials<'a> {
         }
 
         let failed = per_trial(trials, |trial| (trial.all_failed(), trial.count()));
-        table.add_share(Measure::FLOW_FAILURES, &failed);
+        table.add_share(MetricKey::FLOW_FAILURES, &failed);
 
         for &cause in &self.causes {
             let failed = per_trial(trials, |trial| {
                 (trial.failed[cause as usize], trial.count())
             });
-            table.add_share(Measure::flow_failures_by(cause), &failed);
+            table.add_share(MetricKey::flow_failures_by(cause), &failed);
         }
     }
 }
@@ -169,7 +169,7 @@ fn add_retries(table: &mut ScopeTable, tallies: &[&FlowTally]) {
         let retries = by_number.map(|(flows, retries)| flows * retries).sum();
         (retries, tally.retries.iter().sum())
     });
-    table.add_per_operation(Measure::FLOW_RETRIES, &counts);
+    table.add_per_operation(MetricKey::FLOW_RETRIES, &counts);
 
     let most = tallies
         .iter()
@@ -177,7 +177,7 @@ fn add_retries(table: &mut ScopeTable, tallies: &[&FlowTally]) {
     if let Some(most) = most.max() {
         let flows = counts.iter().map(|&(_, flows)| flows).sum();
         table.add_observed(
-            Measure::FLOW_RETRIES.with_stat(Stat::Max),
+            MetricKey::FLOW_RETRIES.with_stat(Stat::Max),
             Estimate::without_interval(most as f64, tallies.len(), flows),
         );
     }

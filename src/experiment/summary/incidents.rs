@@ -2,7 +2,7 @@
 //! long after the last incident, and the longest outage.
 
 use edgelag_base::{Duration, Failure};
-use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{NamespaceTally, PhaseTally, UnansweredTime};
 use edgelag_stats::{CensoredDuration, Estimate, sampled_censored, sampled_ratio};
@@ -75,27 +75,27 @@ fn add_outcomes(
         let errors = per_trial(&trials, |trial| {
             (trial.failed.iter().sum(), trial.started())
         });
-        table.add_share(Measure::rate(op, MetricName::ErrorRate), &errors);
+        table.add_share(MetricKey::rate(op, MetricName::ErrorRate), &errors);
     }
     for failure in Failure::ALL {
         let index = failure as usize;
         if reported.kinds[index] {
             let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(Measure::errors_by(op, failure), &failed);
+            table.add_share(MetricKey::errors_by(op, failure), &failed);
         }
     }
 
-    let throughput = Measure::rate(op, MetricName::Throughput);
+    let throughput = MetricKey::rate(op, MetricName::Throughput);
     add_per_second(table, throughput, phases, |phase| {
         phase.outcomes(location, op).answered
     });
 
     let stale = per_trial(&trials, |trial| trial.stale.as_pair());
-    table.add_share(Measure::rate(op, MetricName::StaleRate), &stale);
+    table.add_share(MetricKey::rate(op, MetricName::StaleRate), &stale);
 
     if op == OpKind::Read && location.is_none() {
         let not_found = per_trial(&trials, |trial| (trial.not_found, trial.answered));
-        table.add_share(Measure::rate(op, MetricName::NotFound), &not_found);
+        table.add_share(MetricKey::rate(op, MetricName::NotFound), &not_found);
     }
 }
 
@@ -107,7 +107,7 @@ fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
     });
 
     if has_reads {
-        let measure = Measure::rate(OpKind::Read, MetricName::OriginRequests);
+        let measure = MetricKey::rate(OpKind::Read, MetricName::OriginRequests);
         add_per_second(table, measure, phases, |phase| phase.origin_requests);
     }
 }
@@ -116,7 +116,7 @@ fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
 /// of the counts.
 fn add_per_second(
     table: &mut ScopeTable,
-    measure: Measure,
+    measure: MetricKey,
     phases: &[&PhaseTally],
     count: impl Fn(&PhaseTally) -> u64,
 ) {
@@ -149,7 +149,7 @@ pub(super) fn add_failed_after(
         .filter(|tally| tally.failed_after.of > 0)
         .map(|tally| tally.failed_after.as_pair())
         .collect();
-    table.add_share(Measure::FAILED_AFTER, &counts);
+    table.add_share(MetricKey::FAILED_AFTER, &counts);
 }
 
 /// Adds the longest outage, for reads and for writes.
@@ -182,7 +182,7 @@ fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<Unanswe
     let Some(&longest) = trials.last() else {
         return;
     };
-    let maximum = Measure::new(op, MetricName::LongestOutage, Stat::Max);
+    let maximum = MetricKey::new(op, MetricName::LongestOutage, Stat::Max);
     table.add_observed(maximum, observed(longest, trials.len()));
 
     let median = maximum.with_stat(Stat::P50);

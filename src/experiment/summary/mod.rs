@@ -23,7 +23,7 @@ mod utilization;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::case::{MetricKey, MetricName};
 
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
@@ -78,7 +78,7 @@ impl Summary {
     }
 
     /// One estimate of the case with this label, in constant time.
-    pub fn get(&self, label: &str, scope: &Scope, measure: Measure) -> Option<&Row> {
+    pub fn get(&self, label: &str, scope: &Scope, measure: MetricKey) -> Option<&Row> {
         self.case(label)?.get(scope, measure)
     }
 

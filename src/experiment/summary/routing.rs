@@ -1,7 +1,7 @@
 //! The price of fresh reads at replicas: reads that go to the primary, and reads that wait.
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::LocationTally;
 
@@ -17,7 +17,7 @@ pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &
     if case.namespaces[index].policy.initial_leader().is_some() {
         let at_primary = per_trial(&trials, |trial| trial.at_primary.as_pair());
         table.add_share(
-            Measure::rate(OpKind::Read, MetricName::PrimaryReads),
+            MetricKey::rate(OpKind::Read, MetricName::PrimaryReads),
             &at_primary,
         );
     }
@@ -25,13 +25,13 @@ pub(super) fn add_routing(table: &mut ScopeTable, index: NamespaceIx, tallies: &
     if case.has_leader_or_tokens(index) {
         let waiting = per_trial(&trials, |trial| (trial.waiting, trial.at_primary.of));
         table.add_share(
-            Measure::rate(OpKind::Read, MetricName::WaitingReads),
+            MetricKey::rate(OpKind::Read, MetricName::WaitingReads),
             &waiting,
         );
 
         let waits = per_trial(&trials, |trial| {
             (trial.waited_nanos as f64 / NANOS_PER_SECOND, trial.waiting)
         });
-        table.add_mean(Measure::mean(OpKind::Read, MetricName::ReadWait), &waits);
+        table.add_mean(MetricKey::mean(OpKind::Read, MetricName::ReadWait), &waits);
     }
 }

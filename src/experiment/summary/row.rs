@@ -1,7 +1,7 @@
 //! One estimate of the summary, and what identifies it.
 
 use edgelag_model::case::{
-    EACH_LOCATION, Measure, MetricName, MetricUnit, OpLabel, Phase, RowSelection, Stat,
+    EACH_LOCATION, MetricKey, MetricName, OpLabel, Phase, RowSelection, Stat, Unit,
 };
 use edgelag_stats::{Estimate, SampledEstimate, TrialVariation};
 
@@ -14,7 +14,7 @@ pub struct RowKey {
     /// Where it was measured.
     pub(crate) scope: Scope,
     /// What was measured.
-    pub(crate) measure: Measure,
+    pub(crate) measure: MetricKey,
 }
 
 /// One estimate: a row of `summary.csv`.
@@ -31,7 +31,12 @@ pub struct Row {
 }
 
 impl Row {
-    pub(crate) fn new(case: &str, scope: Scope, measure: Measure, sampled: SampledEstimate) -> Row {
+    pub(crate) fn new(
+        case: &str,
+        scope: Scope,
+        measure: MetricKey,
+        sampled: SampledEstimate,
+    ) -> Row {
         Row {
             case: case.to_owned(),
             key: RowKey { scope, measure },
@@ -61,7 +66,7 @@ impl Row {
     }
 
     /// What was measured.
-    pub fn measure(&self) -> Measure {
+    pub fn measure(&self) -> MetricKey {
         self.key.measure
     }
 
@@ -72,7 +77,7 @@ impl Row {
 
     /// The metric of its measure.
     pub fn metric(&self) -> MetricName {
-        self.key.measure.metric
+        self.key.measure.name
     }
 
     /// The statistic of its measure.
@@ -81,7 +86,7 @@ impl Row {
     }
 
     /// The unit of the value and the interval.
-    pub fn unit(&self) -> MetricUnit {
+    pub fn unit(&self) -> Unit {
         self.key.measure.unit()
     }
 

@@ -1,6 +1,6 @@
 //! Turns the counts of trials into the rows of one scope.
 
-use edgelag_model::case::{Case, Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio};
 
 use super::row::Row;
@@ -64,7 +64,7 @@ impl<'a> ScopeTable<'a> {
     }
 
     /// Adds an estimate in the unit of its metric.
-    pub(super) fn add(&mut self, measure: Measure, sampled: Option<SampledEstimate>) {
+    pub(super) fn add(&mut self, measure: MetricKey, sampled: Option<SampledEstimate>) {
         if let Some(sampled) = sampled {
             self.rows.push(Row::new(
                 &self.case.label,
@@ -76,18 +76,22 @@ impl<'a> ScopeTable<'a> {
     }
 
     /// Adds an observed value that has no confidence interval, such as a maximum.
-    pub(super) fn add_observed(&mut self, measure: Measure, estimate: Estimate) {
+    pub(super) fn add_observed(&mut self, measure: MetricKey, estimate: Estimate) {
         self.add(measure, Some(SampledEstimate::without_variation(estimate)));
     }
 
     /// Adds a share, from the hits and the total.
-    pub(super) fn add_share<N: Copy + Into<u128>>(&mut self, measure: Measure, counts: &[(N, N)]) {
-        let sample = self.sample.of_metric(measure.op, measure.metric);
-        self.add(measure, sample.sampled_share(measure.metric, counts));
+    pub(super) fn add_share<N: Copy + Into<u128>>(
+        &mut self,
+        measure: MetricKey,
+        counts: &[(N, N)],
+    ) {
+        let sample = self.sample.of_metric(measure.op, measure.name);
+        self.add(measure, sample.sampled_share(measure.name, counts));
     }
 
     /// Adds a mean, from the sum and the number of the values.
-    pub(super) fn add_mean(&mut self, measure: Measure, sums: &[(f64, u64)]) {
+    pub(super) fn add_mean(&mut self, measure: MetricKey, sums: &[(f64, u64)]) {
         self.add(measure, sampled_ratio(sums));
     }
 
@@ -95,15 +99,19 @@ impl<'a> ScopeTable<'a> {
     /// [`ScopeTable::add_mean`], it gives an upper bound for events that never occurred.
     pub(super) fn add_per_operation<N: Copy + Into<u128>>(
         &mut self,
-        measure: Measure,
+        measure: MetricKey,
         counts: &[(N, u64)],
     ) {
-        let sample = self.sample.of_metric(measure.op, measure.metric);
-        self.add(measure, sample.sampled_mean(measure.metric, counts));
+        let sample = self.sample.of_metric(measure.op, measure.name);
+        self.add(measure, sample.sampled_mean(measure.name, counts));
     }
 
     /// Adds a rate, from the counts of the whole measured time.
-    pub(super) fn add_per_second<N: Copy + Into<u128>>(&mut self, measure: Measure, counts: &[N]) {
+    pub(super) fn add_per_second<N: Copy + Into<u128>>(
+        &mut self,
+        measure: MetricKey,
+        counts: &[N],
+    ) {
         let seconds = self.measured_seconds();
         let rate = per_second(counts, seconds);
         self.add_rate(measure, rate, seconds * counts.len() as f64);
@@ -112,12 +120,12 @@ impl<'a> ScopeTable<'a> {
     /// Adds a rate of events that all trials together have counted for this many seconds.
     pub(super) fn add_rate(
         &mut self,
-        measure: Measure,
+        measure: MetricKey,
         rate: Option<SampledEstimate>,
         seconds: f64,
     ) {
         // Other events, such as fetches, are not thinned, so they are lighter than operations.
-        let is_weighted = self.case.sample.is_some() && measure.metric == MetricName::Throughput;
+        let is_weighted = self.case.sample.is_some() && measure.name == MetricName::Throughput;
         let weight = self.weight_of(measure.op) / seconds;
         let weighted = |rate: SampledEstimate| {
             if is_weighted {

@@ -1,6 +1,6 @@
 //! The servers of each station, and the outgoing link of each location.
 
-use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::station::StationSpec;
 use edgelag_sim::counters::{StationTally, TimedSlice};
 use edgelag_stats::{Estimate, ratio};
@@ -45,7 +45,7 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
 
         let egress = per_trial(&outcome.trials, |trial| trial.egress[at]);
         table.add_per_second(
-            Measure::for_all_ops(MetricName::Egress, Stat::Rate),
+            MetricKey::for_all_ops(MetricName::Egress, Stat::Rate),
             &egress,
         );
         rows.extend(table.into_rows());
@@ -82,7 +82,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
     let measured_nanos = table.measured_seconds() * NANOS_PER_SECOND;
     let lengths = per_trial(tallies, |tally| (tally.queued as f64 / measured_nanos, 1));
     table.add_mean(
-        Measure::for_all_ops(MetricName::QueueLength, Stat::Mean),
+        MetricKey::for_all_ops(MetricName::QueueLength, Stat::Mean),
         &lengths,
     );
 
@@ -93,7 +93,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
         .unwrap_or(0);
     let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
     table.add_observed(
-        Measure::for_all_ops(MetricName::QueueLength, Stat::Max),
+        MetricKey::for_all_ops(MetricName::QueueLength, Stat::Max),
         estimate,
     );
 
@@ -102,7 +102,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
             (tally.refused, tally.refused + tally.waits.count())
         });
         table.add_share(
-            Measure::for_all_ops(MetricName::QueueRejections, Stat::Rate),
+            MetricKey::for_all_ops(MetricName::QueueRejections, Stat::Rate),
             &refused,
         );
     }

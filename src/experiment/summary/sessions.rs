@@ -1,6 +1,6 @@
 //! Session guarantees.
 
-use edgelag_model::case::{Measure, MetricName};
+use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{GuaranteeTally, LocationTally};
 use edgelag_sim::oracle::Guarantee;
@@ -40,5 +40,5 @@ fn add_guarantee(
     let violated = per_trial(trials, |trial| {
         (trial.violated[index], trial.checked[index])
     });
-    table.add_share(Measure::rate(op, metric), &violated);
+    table.add_share(MetricKey::rate(op, metric), &violated);
 }

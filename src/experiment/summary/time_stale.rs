@@ -1,7 +1,7 @@
 //! How long values stay stale.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Measure, MetricName, OpLabel, Stat};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, WeightSums};
 use edgelag_stats::{Estimate, Histogram, KaplanMeier, Resolution};
@@ -109,8 +109,8 @@ fn percentiles(table: &ScopeTable, weight: f64, trials: &[Histogram]) -> Vec<Per
     durations::percentiles(table, weight, MetricName::Staleness, &trials)
 }
 
-fn staleness(stat: Stat) -> Measure {
-    Measure::new(OpKind::Read, MetricName::Staleness, stat)
+fn staleness(stat: Stat) -> MetricKey {
+    MetricKey::new(OpKind::Read, MetricName::Staleness, stat)
 }
 
 /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.
@@ -123,7 +123,7 @@ pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]
         return;
     }
     table.add_share(
-        Measure::rate(OpKind::Read, MetricName::FreshAtCommit),
+        MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit),
         &fresh_at_commit,
     );
 
@@ -136,7 +136,7 @@ pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]
     for Percentile { stat, nanos } in
         durations::percentiles(table, weight, MetricName::TVisibility, &times)
     {
-        let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
+        let measure = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
 
         // A percentile that is 0 in all trials has no interval.
         if nanos.estimate.interval.is_some_and(|(_, high)| high > 0.0) {

@@ -13,7 +13,7 @@
 use std::ops::Range;
 
 use edgelag_base::StationIx;
-use edgelag_model::case::{Case, Measure, SLICES, Stage};
+use edgelag_model::case::{Case, MetricKey, SLICES, Stage};
 use edgelag_sim::counters::StationTally;
 use edgelag_stats::{SampledEstimate, sampled_ratio};
 
@@ -55,18 +55,18 @@ pub(super) fn server_trials<'a>(
 pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {
     let case = table.case();
     table.add(
-        Measure::UTILIZATION,
+        MetricKey::UTILIZATION,
         BusyPeriod::whole(case, trials).estimate(),
     );
 
     let peak = busiest_period(case, trials);
-    table.add(Measure::PEAK_UTILIZATION, peak.estimate());
+    table.add(MetricKey::PEAK_UTILIZATION, peak.estimate());
 }
 
 /// Adds the mean in a phase.
 pub(super) fn add_phase(table: &mut ScopeTable, trials: &[ServerTrial], counted: &CountedPhase) {
     let period = BusyPeriod::for_phase(trials, counted.group, counted.phase.stage);
-    table.add(Measure::UTILIZATION, period.estimate());
+    table.add(MetricKey::UTILIZATION, period.estimate());
 }
 
 /// A part of the measured time.

@@ -1,20 +1,20 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, Metric, MetricName, Period, Selection, Threshold};
+use edgelag_model::case::{Case, MetricKey, MetricName, MetricSelector, Period, Threshold};
 
 use crate::analysis::ReadHistory;
 
 /// The stale reads or lost writes of a namespace, or the failed flows of a client.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Target(Selection);
+pub struct Target(MetricSelector);
 
 impl Target {
     pub(super) fn for_read(case: &Case, read: &ReadHistory) -> Target {
-        let selection = Selection::new(if read.cause.is_loss() {
-            Metric::LostWrites
+        let selection = MetricSelector::new(if read.cause.is_loss() {
+            MetricKey::LOST_WRITES
         } else {
-            Metric::StaleRate
+            MetricKey::STALE_RATE
         });
         if case.namespaces.len() == 1 {
             return Target::new(case, selection);
@@ -26,7 +26,7 @@ impl Target {
     }
 
     pub(super) fn for_flow(case: &Case, flow: FlowIx) -> Target {
-        let selection = Selection::new(Metric::FlowFailures);
+        let selection = MetricSelector::new(MetricKey::FLOW_FAILURES);
         if case.flows.len() == 1 {
             return Target::new(case, selection);
         }
@@ -34,7 +34,7 @@ impl Target {
     }
 
     /// A fault often leaves old values behind, so its own time would not tell the fixes apart.
-    fn new(case: &Case, selection: Selection) -> Target {
+    fn new(case: &Case, selection: MetricSelector) -> Target {
         if case.fixed_incidents().is_empty() {
             return Target(selection);
         }
@@ -59,7 +59,7 @@ impl Target {
             labels.push(r#"during="*""#.to_owned());
         }
 
-        let metric = self.0.metric.name();
+        let metric = self.0.metric.to_string();
         if labels.is_empty() {
             return metric;
         }
@@ -70,7 +70,7 @@ impl Target {
     pub fn is_subject_of(&self, threshold: &Threshold) -> bool {
         let selection = &threshold.selection;
         let is_of_old_values = matches!(
-            selection.metric.main_measure().metric,
+            selection.metric.name,
             MetricName::StaleRate
                 | MetricName::Staleness
                 | MetricName::Behind

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::iter::repeat_n;
 
-use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_model::case::{Stat, Unit};
 use edgelag_report::charts::fit::{Fit, MAX_PAIRS, Pair};
 use edgelag_report::charts::values::{Value, for_drawing};
 use edgelag_report::charts::{Chart, Plot, Tone};
@@ -60,7 +60,7 @@ fn pair(block: usize, value: &Validated) -> Pair {
     }
 }
 
-fn at_mark(estimate: &Estimate, unit: MetricUnit) -> Value {
+fn at_mark(estimate: &Estimate, unit: Unit) -> Value {
     let format_value = formatter(unit, Stat::Rate);
     let mut text = format_value(estimate.value);
 

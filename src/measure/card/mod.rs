@@ -8,7 +8,7 @@ mod groups;
 use itertools::Itertools;
 use serde_json::json;
 
-use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_model::case::{Stat, Unit};
 use edgelag_report::Part;
 use edgelag_report::charts::Chart;
 use edgelag_report::text::format::{format_estimate, formatter, percentage_points};
@@ -139,7 +139,7 @@ fn difference(value: &Validated) -> String {
 
     let measured = value.measured.estimate.value;
     let predicted = value.predicted.value;
-    if value.unit == MetricUnit::Number {
+    if value.unit == Unit::Share {
         return percentage_points(predicted - measured);
     }
     if measured == 0.0 {

@@ -7,7 +7,7 @@
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx};
 
-use super::{Case, Population, Selection};
+use super::{Case, MetricSelector, Population};
 use crate::conflicts::Retries;
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
@@ -193,7 +193,7 @@ impl Case {
     }
 
     /// All flows, or the one that a selection names.
-    pub fn selected_flows(&self, selection: &Selection) -> Vec<&Flow> {
+    pub fn selected_flows(&self, selection: &MetricSelector) -> Vec<&Flow> {
         let client = selection.flow.as_ref();
         self.flows
             .iter()

@@ -6,7 +6,7 @@
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
-use super::{Case, Flow, FlowFailure, FlowStep, Measure, MetricName, Namespace, Stat};
+use super::{Case, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
@@ -34,9 +34,9 @@ impl Tail {
 
 impl Case {
     /// Whether the events that a measure counts cannot happen in a namespace.
-    pub fn rules_out(&self, index: NamespaceIx, measure: Measure) -> bool {
+    pub fn rules_out(&self, index: NamespaceIx, measure: MetricKey) -> bool {
         let namespace = &self.namespaces[index];
-        match measure.metric {
+        match measure.name {
             MetricName::StaleRate | MetricName::Behind | MetricName::Staleness => {
                 self.is_never_stale(index)
             }

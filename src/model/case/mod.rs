@@ -13,7 +13,6 @@ mod guarantees;
 mod incidents;
 mod key_mix;
 mod location_groups;
-mod metric;
 mod metrics;
 mod namespace;
 mod needs;
@@ -50,10 +49,9 @@ pub use flow::{Flow, FlowFailure, FlowStep, Item, ItemKey, Requirement, StepRef}
 pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
-pub use metric::{Metric, Unit, WRITE_KINDS};
 pub use metrics::{
-    Better, EACH_LOCATION, Harm, Independent, METRICS, Measure, MetricDefinition, MetricName,
-    MetricUnit, OpLabel, Prerequisite, RowSelection, Stat, TestedBy,
+    Better, Combine, EACH_LOCATION, Harm, Independent, METRICS, MetricDefinition, MetricKey,
+    MetricName, OpLabel, Prerequisite, RowSelection, Stat, TestedBy, Unit, WRITE_KINDS,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
 pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
@@ -68,7 +66,7 @@ pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
-pub use thresholds::{LocationFilter, Objective, Operator, Period, Selection, Threshold};
+pub use thresholds::{LocationFilter, MetricSelector, Objective, Operator, Period, Threshold};
 pub use trace::{LocationShare, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
@@ -121,7 +119,7 @@ pub struct Case {
     /// scenario.
     pub objective: Option<Objective>,
     /// The metrics that the summary leads with, after those of the objective and the thresholds.
-    pub shown: Vec<Selection>,
+    pub shown: Vec<MetricSelector>,
 }
 
 impl Case {

@@ -1,12 +1,12 @@
 //! Thresholds and objectives: the limits that the results must meet, and what is optimized.
 
-use super::Metric;
+use super::MetricKey;
 
 /// A metric and the part of a case that it covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Selection {
+pub struct MetricSelector {
     /// What is measured.
-    pub metric: Metric,
+    pub metric: MetricKey,
     /// The name of a namespace. Without one, the worst namespace counts; costs and traffic are
     /// added.
     pub namespace: Option<String>,
@@ -36,7 +36,7 @@ pub enum LocationFilter {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Period {
     /// During the worst incident, if the case has incidents and
-    /// [`Metric::is_taken_during_incidents`]; otherwise the whole run.
+    /// [`MetricKey::is_taken_during_incidents`]; otherwise the whole run.
     Usual,
     /// From the end of the warm-up to that of the trial.
     WholeRun,
@@ -50,10 +50,10 @@ pub enum Period {
     Incident(String),
 }
 
-impl Selection {
+impl MetricSelector {
     /// The metric of a whole case, in its usual period.
-    pub fn new(metric: Metric) -> Selection {
-        Selection {
+    pub fn new(metric: MetricKey) -> MetricSelector {
+        MetricSelector {
             metric,
             namespace: None,
             flow: None,
@@ -77,8 +77,8 @@ impl Selection {
 
     /// Restricts the selection to the namespace with this name.
     #[must_use]
-    pub fn in_namespace(self, name: &str) -> Selection {
-        Selection {
+    pub fn in_namespace(self, name: &str) -> MetricSelector {
+        MetricSelector {
             namespace: Some(name.to_owned()),
             ..self
         }
@@ -86,8 +86,8 @@ impl Selection {
 
     /// Restricts the selection to the flows of the client with this name.
     #[must_use]
-    pub fn of_flow(self, client: &str) -> Selection {
-        Selection {
+    pub fn of_flow(self, client: &str) -> MetricSelector {
+        MetricSelector {
             flow: Some(client.to_owned()),
             ..self
         }
@@ -95,14 +95,14 @@ impl Selection {
 
     /// Replaces the locations.
     #[must_use]
-    pub fn at_locations(self, locations: LocationFilter) -> Selection {
-        Selection { locations, ..self }
+    pub fn at_locations(self, locations: LocationFilter) -> MetricSelector {
+        MetricSelector { locations, ..self }
     }
 
     /// Replaces the period.
     #[must_use]
-    pub fn in_period(self, period: Period) -> Selection {
-        Selection { period, ..self }
+    pub fn in_period(self, period: Period) -> MetricSelector {
+        MetricSelector { period, ..self }
     }
 
     /// The code of the location, if a single one is selected.
@@ -114,14 +114,14 @@ impl Selection {
     }
 }
 
-impl From<Metric> for Selection {
-    fn from(metric: Metric) -> Selection {
-        Selection::new(metric)
+impl From<MetricKey> for MetricSelector {
+    fn from(metric: MetricKey) -> MetricSelector {
+        MetricSelector::new(metric)
     }
 }
 
-impl From<&Selection> for Selection {
-    fn from(selection: &Selection) -> Selection {
+impl From<&MetricSelector> for MetricSelector {
+    fn from(selection: &MetricSelector) -> MetricSelector {
         selection.clone()
     }
 }
@@ -133,7 +133,7 @@ pub struct Threshold {
     /// `error_rate < 1%` limits both failed reads and failed writes.
     pub text: String,
     /// The left side of the comparison.
-    pub selection: Selection,
+    pub selection: MetricSelector,
     /// How the value must compare with the limit.
     pub operator: Operator,
     /// The right side of the comparison, in the unit of the metric.
@@ -197,7 +197,7 @@ pub struct Objective {
     /// The metric as the user wrote it.
     pub text: String,
     /// What is optimized.
-    pub selection: Selection,
+    pub selection: MetricSelector,
     /// Whether the lowest value is the best; otherwise the highest is.
     pub minimize: bool,
 }

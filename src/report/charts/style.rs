@@ -3,7 +3,7 @@
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::Metric;
+use edgelag_model::case::{MetricKey, MetricName};
 
 /// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
 pub(super) const PX: i32 = 10;
@@ -71,10 +71,14 @@ pub enum Tone {
 
 impl Tone {
     /// The color of the bars and lines of a metric.
-    pub(crate) fn new(metric: Metric) -> Tone {
+    pub(crate) fn new(metric: MetricKey) -> Tone {
         match metric {
-            Metric::StaleRate | Metric::Staleness(_) => Tone::Old,
-            Metric::Utilization => Tone::Neutral,
+            MetricKey::STALE_RATE
+            | MetricKey {
+                name: MetricName::Staleness,
+                ..
+            } => Tone::Old,
+            MetricKey::PEAK_UTILIZATION => Tone::Neutral,
             _ if metric.harm().is_some() => Tone::Failed,
             _ => Tone::Neutral,
         }

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use edgelag_experiment::Scope;
-use edgelag_model::case::{Measure, MetricUnit};
+use edgelag_model::case::{MetricKey, Unit};
 use edgelag_stats::Estimate;
 
 use crate::text::format::{NumberFormat, csv_number, csv_text};
@@ -53,7 +53,7 @@ impl Line {
     }
 
     /// The columns `op`, `metric` and `stat`.
-    pub(super) fn measure(self, measure: Measure) -> Line {
+    pub(super) fn measure(self, measure: MetricKey) -> Line {
         let [op, metric, stat] = measure.names();
         self.plain(op).plain(metric).plain(stat)
     }
@@ -74,7 +74,7 @@ impl Line {
     pub(super) fn estimate_with_unit(
         self,
         estimate: &Estimate,
-        unit: MetricUnit,
+        unit: Unit,
         format: NumberFormat,
     ) -> Line {
         self.cell(format(estimate.value))

@@ -1,7 +1,7 @@
 //! `thresholds.csv`: how each case does against each threshold, and its objective.
 
 use edgelag_experiment::{Assessment, Check, MetricValue};
-use edgelag_model::case::{Objective, Selection};
+use edgelag_model::case::{MetricSelector, Objective};
 
 use super::csv_table::CsvTable;
 use super::line::Line;
@@ -12,7 +12,7 @@ use crate::text::format::csv_number;
 struct ThresholdRow<'r> {
     text: &'r str,
     kind: &'static str,
-    selection: &'r Selection,
+    selection: &'r MetricSelector,
     value: Option<&'r MetricValue>,
     check: Option<&'r Check>,
     status: &'static str,
@@ -71,11 +71,11 @@ impl<'r> ThresholdRow<'r> {
         let key = Line::for_case(report.scenario, &assessment.case)
             .name(self.text)
             .plain(self.kind)
-            .plain(metric.name());
+            .plain(metric.to_string());
 
         with_scope(key, self.value)
             .optional_number(estimate.map(|estimate| estimate.value))
-            .plain(metric.unit().in_files().name())
+            .plain(metric.unit().name())
             .interval(estimate.and_then(|estimate| estimate.interval), csv_number)
             .name(threshold.map_or("", |threshold| threshold.operator.symbol()))
             .optional_number(threshold.map(|threshold| threshold.limit))

@@ -6,7 +6,7 @@ use std::ptr;
 use itertools::Itertools;
 
 use edgelag_experiment::{MetricValue, are_different};
-use edgelag_model::case::{Better, Metric, Selection, Unit};
+use edgelag_model::case::{Better, MetricKey, MetricSelector, Unit};
 
 use super::DecidedRun;
 use super::sheet::{Axis, Role, Series, Sheet};
@@ -87,7 +87,7 @@ pub(super) fn lines(
 
 /// Such as `25% of reads are stale (edge cache), for up to 10 s`.
 fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
-    let (rate, share) = sheet.only_value(Metric::StaleRate)?;
+    let (rate, share) = sheet.only_value(MetricKey::STALE_RATE)?;
     let of = run.qualifiers(&rate.selection, Some(share));
     if share.is_guaranteed {
         return Some(format!("Reads{of} are never stale"));
@@ -108,10 +108,10 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
         None => format!("No stale reads{of} seen"),
     };
 
-    if let Some((series, longest)) = sheet.only_value(Metric::MAX_STALENESS)
+    if let Some((series, longest)) = sheet.only_value(MetricKey::MAX_STALENESS)
         && longest.value() > 0.0
     {
-        let time = amount(Metric::MAX_STALENESS, longest.value());
+        let time = amount(MetricKey::MAX_STALENESS, longest.value());
         let lead = if cause.is_some() {
             ","
         } else {
@@ -124,7 +124,7 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
             .filter(|&it| Some(it) != cause);
         let bound = longest.is_at_least.then(|| match longest.range() {
             (_, f64::INFINITY) => "longer is possible".to_owned(),
-            (_, bound) => format!("{} is possible", amount(Metric::MAX_STALENESS, bound)),
+            (_, bound) => format!("{} is possible", amount(MetricKey::MAX_STALENESS, bound)),
         });
         let remarks = own_cause
             .map(str::to_owned)
@@ -140,9 +140,9 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
 
 /// Such as `Read latency: p50 4.8 ms, p99 145 ms`; that of writes if nothing is read.
 fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
-    let line = |median: Metric, tail: Metric| {
+    let line = |median: MetricKey, tail: MetricKey| {
         let (series, p99) = sheet.only_value(tail)?;
-        let of_median = Selection {
+        let of_median = MetricSelector {
             metric: median,
             ..series.selection.clone()
         };
@@ -155,7 +155,8 @@ fn latency(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
             run.value_text(tail, p99)
         ))
     };
-    line(Metric::READ_P50, Metric::READ_P99).or_else(|| line(Metric::WRITE_P50, Metric::WRITE_P99))
+    line(MetricKey::READ_P50, MetricKey::READ_P99)
+        .or_else(|| line(MetricKey::WRITE_P50, MetricKey::WRITE_P99))
 }
 
 /// The lines of the metrics that differ most, in the order of the table.

@@ -4,7 +4,8 @@ use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Decision, MainCause, MetricValue, digits_to_distinguish};
 use edgelag_model::case::{
-    Better, Case, LocationFilter, Metric, MetricName, Period, Selection, Stage, Timing, Unit,
+    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Stage, Timing,
+    Unit,
 };
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
@@ -102,12 +103,16 @@ impl Incidents {
 impl DecidedRun<'_> {
     /// The name of a metric with its namespace, flow and location, such as `stale reads (pages)`.
     /// With a `value`, it names those that the value comes from.
-    pub(super) fn label(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
+    pub(super) fn label(&self, selection: &MetricSelector, value: Option<&MetricValue>) -> String {
         selection.metric.label() + &self.qualifiers(selection, value)
     }
 
     /// The part of [`DecidedRun::label`] in parentheses, after a space; may be empty.
-    pub(super) fn qualifiers(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
+    pub(super) fn qualifiers(
+        &self,
+        selection: &MetricSelector,
+        value: Option<&MetricValue>,
+    ) -> String {
         let case = self.candidate(0).case();
         let mut flow = selection.flow.as_ref();
         let mut namespace = selection.namespace.as_ref();
@@ -149,7 +154,7 @@ impl DecidedRun<'_> {
     /// `value`, it names the incident that the value comes from.
     pub(super) fn when(
         &self,
-        selection: &Selection,
+        selection: &MetricSelector,
         value: Option<&MetricValue>,
     ) -> Option<String> {
         if selection.period != Period::Usual {
@@ -161,8 +166,8 @@ impl DecidedRun<'_> {
         // Next to shares by phase, any other share would be taken for that of the incident.
         if !selection.is_taken_during_incidents() {
             let time = match selection.metric {
-                Metric::Utilization => "at its highest",
-                Metric::LostWrites => "over the whole run",
+                MetricKey::PEAK_UTILIZATION => "at its highest",
+                MetricKey::LOST_WRITES => "over the whole run",
                 metric if metric.unit() == Unit::Share && metric.is_diluted_by_calm() => {
                     "over the whole run"
                 }
@@ -177,7 +182,7 @@ impl DecidedRun<'_> {
     }
 
     /// [`DecidedRun::label`] and [`DecidedRun::when`].
-    pub(super) fn title(&self, selection: &Selection, value: Option<&MetricValue>) -> String {
+    pub(super) fn title(&self, selection: &MetricSelector, value: Option<&MetricValue>) -> String {
         let label = self.label(selection, value);
         match self.when(selection, value) {
             Some(when) => format!("{label} {when}"),
@@ -186,14 +191,14 @@ impl DecidedRun<'_> {
     }
 
     /// A value with its unit, and with enough digits to tell it from any threshold on it.
-    pub(super) fn value_text(&self, metric: Metric, value: &MetricValue) -> String {
+    pub(super) fn value_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         let is_count_of_events = metric.unit() == Unit::Share
             && metric.better() == Better::Lower
-            && metric.main_measure().metric != MetricName::Utilization;
+            && metric.name != MetricName::Utilization;
         if value.value() == 0.0 && value.is_guaranteed {
             return "never".to_owned();
         }
-        if value.value() == 0.0 && (is_count_of_events || metric == Metric::MAX_STALENESS) {
+        if value.value() == 0.0 && (is_count_of_events || metric == MetricKey::MAX_STALENESS) {
             return "none seen".to_owned();
         }
 
@@ -202,7 +207,7 @@ impl DecidedRun<'_> {
 
     /// [`DecidedRun::value_text`] for when there is no room for the interval. It is marked if
     /// that is very wide.
-    pub(super) fn text_without_interval(&self, metric: Metric, value: &MetricValue) -> String {
+    pub(super) fn text_without_interval(&self, metric: MetricKey, value: &MetricValue) -> String {
         let mark = if is_uncertain(metric, value) {
             UNCERTAIN
         } else {
@@ -212,11 +217,11 @@ impl DecidedRun<'_> {
     }
 
     /// The interval of a value, rounded like [`DecidedRun::value_text`]; may be empty.
-    pub(super) fn interval_text(&self, metric: Metric, value: &MetricValue) -> String {
+    pub(super) fn interval_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         interval_with(metric, value, self.extra_digits(metric, value))
     }
 
-    fn extra_digits(&self, metric: Metric, value: &MetricValue) -> u8 {
+    fn extra_digits(&self, metric: MetricKey, value: &MetricValue) -> u8 {
         let thresholds = self
             .thresholds
             .iter()
@@ -229,7 +234,7 @@ impl DecidedRun<'_> {
     /// The range of values that tie, such as `243–253 ms`.
     pub(super) fn values_text<'v>(
         &self,
-        metric: Metric,
+        metric: MetricKey,
         values: impl Iterator<Item = &'v MetricValue>,
     ) -> String {
         let ends = values.minmax_by(|a, b| {
@@ -257,7 +262,7 @@ impl DecidedRun<'_> {
     }
 
     /// The main cause of a value of a case, if it has one.
-    pub(super) fn cause(&self, case: usize, selection: &Selection) -> Option<&'static str> {
+    pub(super) fn cause(&self, case: usize, selection: &MetricSelector) -> Option<&'static str> {
         Some(match self.candidate(case).main_cause(selection)? {
             MainCause::Stale(cause) => cause_label(cause),
             MainCause::Failure(cause) => cause.label(),

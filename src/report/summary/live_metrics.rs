@@ -4,7 +4,7 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
 use edgelag_experiment::{CaseMetrics, CaseSummary, CaseTrials, summarize_overall};
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_scenario::text::escape;
 
 use super::text::counted;
@@ -46,7 +46,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     let mut title = title(case);
 
     let mut rows = Vec::new();
-    for metric in Metric::DEFAULTS {
+    for metric in MetricKey::DEFAULTS {
         if let Ok(value) = metrics.get(metric) {
             rows.push([
                 std::mem::take(&mut title),

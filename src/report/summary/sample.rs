@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_model::case::{Case, Metric};
+use edgelag_model::case::{Case, MetricKey};
 
 use crate::text::numbers::{amount, number, range};
 
@@ -55,5 +55,5 @@ pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
 }
 
 fn rough_time(seconds: f64) -> String {
-    amount(Metric::MAX_STALENESS, seconds)
+    amount(MetricKey::MAX_STALENESS, seconds)
 }

@@ -11,7 +11,7 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_experiment::Candidate;
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{
-    Case, Flow, FlowStep, Incident, IncidentKind, Metric, Namespace, Stream, Timing,
+    Case, Flow, FlowStep, Incident, IncidentKind, MetricKey, Namespace, Stream, Timing,
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
@@ -338,7 +338,7 @@ fn writes(case: &Case) -> Vec<String> {
         .map(|seconds| {
             format!(
                 "a write after each miss, kept for {}",
-                amount(Metric::FLOW_P50, seconds)
+                amount(MetricKey::FLOW_P50, seconds)
             )
         })
         .unique()
@@ -436,7 +436,7 @@ fn step_with_details(case: &Case, step: &FlowStep) -> String {
         text += &match (after.least(), after.most()) {
             (least, most) if least == most => format!(" after {}", time(most)),
             (_, Duration::MAX) => {
-                let median = amount(Metric::FLOW_P50, after.median().as_secs_f64());
+                let median = amount(MetricKey::FLOW_P50, after.median().as_secs_f64());
                 format!(" after a random time (median {median})")
             }
             (least, most) => format!(" after {} to {}", time(least), time(most)),
@@ -668,7 +668,7 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
 
     let cost = |case: usize| {
         candidates[case]
-            .value(Metric::Cost)
+            .value(MetricKey::MONTHLY_COST)
             .ok()
             .map(|it| it.value())
     };

@@ -8,7 +8,8 @@ use itertools::Itertools;
 use edgelag_base::NamespaceIx;
 use edgelag_experiment::{Assessment, MetricValue, Missing, Status, are_different, has_gap};
 use edgelag_model::case::{
-    Better, Case, LocationFilter, Metric, Namespace, OpLabel, Period, Selection, Threshold, Unit,
+    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Namespace, OpLabel,
+    Period, Threshold, Unit,
 };
 use edgelag_scenario::text::escape;
 
@@ -19,36 +20,36 @@ use super::{DecidedRun, Extent};
 const MAX_PARTS: usize = 8;
 
 /// The metrics used to assess every fault and peak.
-const OF_INCIDENTS: [Metric; 6] = [
-    Metric::ReadErrorRate,
-    Metric::WriteErrorRate,
-    Metric::READ_P99,
-    Metric::WRITE_P99,
-    Metric::OriginRequests,
-    Metric::RECOVERY,
+const OF_INCIDENTS: [MetricKey; 6] = [
+    MetricKey::READ_ERROR_RATE,
+    MetricKey::WRITE_ERROR_RATE,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::ORIGIN_REQUESTS,
+    MetricKey::RECOVERY,
 ];
 
 /// What a fix may cost.
-const TRADE_OFFS: [Metric; 7] = [
-    Metric::FLOW_P99,
-    Metric::READ_P50,
-    Metric::READ_P99,
-    Metric::WRITE_P99,
-    Metric::OriginRequests,
-    Metric::Utilization,
-    Metric::Cost,
+const TRADE_OFFS: [MetricKey; 7] = [
+    MetricKey::FLOW_P99,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::ORIGIN_REQUESTS,
+    MetricKey::PEAK_UTILIZATION,
+    MetricKey::MONTHLY_COST,
 ];
 
 /// What the report of a single case leads with, after its thresholds and harms.
-const HEADLINE: [Metric; 8] = [
-    Metric::FlowFailures,
-    Metric::StaleRate,
-    Metric::MAX_STALENESS,
-    Metric::READ_P50,
-    Metric::READ_P99,
-    Metric::Cost,
-    Metric::WRITE_P99,
-    Metric::OriginRequests,
+const HEADLINE: [MetricKey; 8] = [
+    MetricKey::FLOW_FAILURES,
+    MetricKey::STALE_RATE,
+    MetricKey::MAX_STALENESS,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::MONTHLY_COST,
+    MetricKey::WRITE_P99,
+    MetricKey::ORIGIN_REQUESTS,
 ];
 
 /// Metrics by subjects.
@@ -83,7 +84,7 @@ pub(super) struct Subject {
 
 /// One metric, with a cell for each subject.
 pub(super) struct Series<'a> {
-    pub(super) selection: Selection,
+    pub(super) selection: MetricSelector,
     pub(super) role: Role<'a>,
     pub(super) cells: Vec<Cell>,
 }
@@ -103,7 +104,7 @@ pub(super) enum Role<'a> {
 
 pub(super) struct Cell {
     /// That of the series, narrowed to the subject. A threshold has the period that decided it.
-    pub(super) selection: Selection,
+    pub(super) selection: MetricSelector,
     pub(super) value: Result<MetricValue, Missing>,
     /// Only if it was checked against a threshold.
     pub(super) status: Option<Status>,
@@ -147,13 +148,16 @@ impl<'a> Sheet<'a> {
         let mut metrics = notable.map(|it| (it.selection, it.role)).collect_vec();
 
         // An error rate of a third can be a total outage for a third of the time.
-        let has_errors = metrics
-            .iter()
-            .any(|(it, _)| matches!(it.metric, Metric::ReadErrorRate | Metric::WriteErrorRate));
-        let outage = (has_errors && run.incidents.are_timed()).then_some(Metric::LongestOutage);
+        let has_errors = metrics.iter().any(|(it, _)| {
+            matches!(
+                it.metric,
+                MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE
+            )
+        });
+        let outage = (has_errors && run.incidents.are_timed()).then_some(MetricKey::DOWNTIME);
 
         // The latency of the requests that survive an outage would flatter it.
-        let is_latency = |it: &Metric| matches!(it, Metric::Read(_) | Metric::Write(_));
+        let is_latency = |it: &MetricKey| it.name == MetricName::Latency;
         let others = HEADLINE
             .into_iter()
             .filter(|it| outage.is_none() || !is_latency(it));
@@ -196,7 +200,7 @@ impl<'a> Sheet<'a> {
                 .chain(of_incidents.map(|it| (it, Role::Default)))
                 .collect();
             metrics.retain(|(it, _)| {
-                it.period == Period::Usual && (it.has_phases() || it.metric == Metric::RECOVERY)
+                it.period == Period::Usual && (it.has_phases() || it.metric == MetricKey::RECOVERY)
             });
             return Some(Sheet::fill(run, Axis::Phases, phases(run, extent), metrics));
         }
@@ -225,7 +229,7 @@ impl<'a> Sheet<'a> {
         run: &DecidedRun<'a>,
         axis: Axis,
         subjects: Vec<Subject>,
-        metrics: Vec<(Selection, Role<'a>)>,
+        metrics: Vec<(MetricSelector, Role<'a>)>,
     ) -> Sheet<'a> {
         let mut all: Vec<Series> = Vec::new();
         for (selection, role) in metrics {
@@ -296,7 +300,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// The series of a metric. In a sheet of namespaces, that is the one for all of them.
-    pub(super) fn find(&self, selection: &Selection) -> Option<&Series<'a>> {
+    pub(super) fn find(&self, selection: &MetricSelector) -> Option<&Series<'a>> {
         let mut selection = selection.clone();
         if self.axis == Axis::Namespaces {
             selection.namespace.take()?;
@@ -305,7 +309,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// The first series of a metric with its value, in a sheet of one subject.
-    pub(super) fn only_value(&self, metric: Metric) -> Option<(&Series<'a>, &MetricValue)> {
+    pub(super) fn only_value(&self, metric: MetricKey) -> Option<(&Series<'a>, &MetricValue)> {
         let series = self.series.iter().find(|it| it.metric() == metric)?;
         Some((series, series.values().next()?))
     }
@@ -327,12 +331,12 @@ impl<'a> Sheet<'a> {
 }
 
 impl Series<'_> {
-    pub(super) fn metric(&self) -> Metric {
+    pub(super) fn metric(&self) -> MetricKey {
         self.selection.metric
     }
 
     /// Its selection, in a form that the two sides of a partition share.
-    fn on_either_side(&self) -> Selection {
+    fn on_either_side(&self) -> MetricSelector {
         let mut selection = self.selection.clone();
         if let LocationFilter::Side(locations) = &mut selection.locations {
             locations.clear();
@@ -389,7 +393,7 @@ impl Series<'_> {
 }
 
 impl Cell {
-    fn new(run: &DecidedRun, subject: &Subject, selection: &Selection, role: Role) -> Cell {
+    fn new(run: &DecidedRun, subject: &Subject, selection: &MetricSelector, role: Role) -> Cell {
         let candidate = run.candidate(subject.case);
         let Assessment {
             checks, objective, ..
@@ -445,7 +449,7 @@ impl Cell {
 }
 
 /// The metrics that a sheet may have, in the order of the table.
-fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>)> {
+fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(MetricSelector, Role<'a>)> {
     let decision = run.decision;
     let cases = run.cases();
 
@@ -468,12 +472,12 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
     }
 
     let defaults = match extent {
-        Extent::Everything => Metric::all().collect(),
+        Extent::Everything => MetricKey::all().collect(),
         Extent::Usual if run.asks_nothing() => defaults(run),
         Extent::Usual => Vec::new(),
         Extent::WithTradeOffs => TRADE_OFFS.to_vec(),
     };
-    let harms = Metric::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
+    let harms = MetricKey::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
     let harms: Vec<_> = harms.map(|it| (it, Role::Harm)).collect();
 
     for (metric, role) in harms
@@ -512,27 +516,28 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(Selection, Role<'a>
 }
 
 /// Whether any case has a harm at a calm time that is worse than during its faults and peaks.
-fn is_harm_beyond_incidents(run: &DecidedRun, calm: &Selection) -> bool {
+fn is_harm_beyond_incidents(run: &DecidedRun, calm: &MetricSelector) -> bool {
     run.decision.candidates.iter().any(|candidate| {
-        let value = |selection: &Selection| candidate.value(selection).map_or(0.0, |it| it.value());
+        let value =
+            |selection: &MetricSelector| candidate.value(selection).map_or(0.0, |it| it.value());
         let during = value(&calm.clone().in_period(Period::Usual));
         value(calm) >= calm.metric.floor() && value(calm) > during
     })
 }
 
-fn defaults(run: &DecidedRun) -> Vec<Metric> {
-    let mut metrics = Metric::DEFAULTS.to_vec();
+fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
+    let mut metrics = MetricKey::DEFAULTS.to_vec();
 
     // Without caches, every read is an origin request.
     let mut namespaces = run.cases().into_iter().flat_map(|case| &case.namespaces);
     if !namespaces.any(Namespace::has_caches) {
-        metrics.retain(|&it| it != Metric::OriginRequests);
+        metrics.retain(|&it| it != MetricKey::ORIGIN_REQUESTS);
     }
 
     // A closed loop sends less when responses are slow, so its throughput is a result.
     let mut closed_loops = run.cases().into_iter().flat_map(Case::closed_loop_clients);
     if !run.is_single() || closed_loops.next().is_some() {
-        metrics.push(Metric::Throughput);
+        metrics.push(MetricKey::THROUGHPUT);
     }
     if run.incidents.are_timed() {
         metrics.extend(OF_INCIDENTS);
@@ -541,13 +546,13 @@ fn defaults(run: &DecidedRun) -> Vec<Metric> {
 }
 
 /// A selection for each namespace, flow and side, so that none hides the others.
-fn split(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+fn split(cases: &[&Case], selection: MetricSelector) -> Vec<MetricSelector> {
     let parts = by_namespace_or_flow(cases, selection).into_iter();
     parts.flat_map(|part| by_side(cases, part)).collect()
 }
 
 /// The two sides of a partition fare so differently that their mean describes neither.
-fn by_side(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+fn by_side(cases: &[&Case], selection: MetricSelector) -> Vec<MetricSelector> {
     let is_share_by_location = selection.metric.unit() == Unit::Share
         && selection.metric.has_phases_at_locations()
         && !selection.metric.is_of_sites();
@@ -563,15 +568,16 @@ fn by_side(cases: &[&Case], selection: Selection) -> Vec<Selection> {
     }
 }
 
-fn by_namespace_or_flow(cases: &[&Case], selection: Selection) -> Vec<Selection> {
+fn by_namespace_or_flow(cases: &[&Case], selection: MetricSelector) -> Vec<MetricSelector> {
     let metric = selection.metric;
     let is_narrowed = selection.namespace.is_some() || selection.flow.is_some();
-    let is_of_whole = matches!(metric, Metric::Cost | Metric::Throughput) || metric.is_of_sites();
+    let is_of_whole =
+        matches!(metric, MetricKey::MONTHLY_COST | MetricKey::THROUGHPUT) || metric.is_of_sites();
     if is_narrowed || is_of_whole {
         return vec![selection];
     }
 
-    let is_of_reads = metric.measures().iter().all(|it| it.op == OpLabel::READ);
+    let is_of_reads = metric.row_keys().iter().all(|it| it.op == OpLabel::READ);
     let mut parts = IndexSet::new();
     for case in cases {
         if metric.is_of_flows() && case.flows.len() > 1 {

@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Missing, Solution, Status};
-use edgelag_model::case::{Metric, MetricName, Period, Selection, Stat};
+use edgelag_model::case::{MetricKey, MetricName, MetricSelector, Period, Stat};
 
 use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
@@ -165,12 +165,12 @@ pub(super) fn rows(run: &DecidedRun, sheet: &Sheet) -> Vec<usize> {
 }
 
 fn has_percentiles(run: &DecidedRun, series: &Series) -> bool {
-    let stats = series.metric().main_measure().definition().stats;
+    let stats = series.metric().definition().stats;
     stats.contains(&Stat::P50) && run.candidate(0).value(with_stat(series, Stat::P50)).is_ok()
 }
 
-fn with_stat(series: &Series, stat: Stat) -> Selection {
-    Selection {
+fn with_stat(series: &Series, stat: Stat) -> MetricSelector {
+    MetricSelector {
         metric: series.metric().with_stat(stat),
         ..series.selection.clone()
     }
@@ -188,7 +188,7 @@ impl<'a> Layout<'a> {
     fn new(run: &'a DecidedRun<'a>, sheet: &'a Sheet<'a>) -> Layout<'a> {
         let is_harmful_error_rate = |series: &Series| {
             let metric = series.metric();
-            metric.main_measure().metric == MetricName::ErrorRate
+            metric.name == MetricName::ErrorRate
                 && series.values().any(|it| it.value() >= metric.floor())
         };
         let has_errors = sheet.series.iter().any(is_harmful_error_rate);
@@ -378,9 +378,9 @@ impl<'a> Layout<'a> {
         }
     }
 
-    fn heading(&self, metric: Metric, label: &str) -> String {
+    fn heading(&self, metric: MetricKey, label: &str) -> String {
         let mut heading = capitalized(label);
-        if self.has_errors && metric.main_measure().metric == MetricName::Latency {
+        if self.has_errors && metric.name == MetricName::Latency {
             heading.push(FOOTNOTE);
         }
         heading

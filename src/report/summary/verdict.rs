@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{Attempt, Check, Doubt, Lack, Missing, Solution, Solutions, Status};
-use edgelag_model::case::{Metric, Objective};
+use edgelag_model::case::{MetricKey, Objective};
 use edgelag_scenario::SearchNumber;
 use edgelag_scenario::text::escape;
 
@@ -413,7 +413,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
     )
 }
 
-fn why_missing(missing: Missing, metric: Metric) -> &'static str {
+fn why_missing(missing: Missing, metric: MetricKey) -> &'static str {
     match missing {
         Missing::NotSimulated => "the scenario does not simulate it",
         Missing::NoPrice => "no price is known",

@@ -2,7 +2,7 @@
 
 use edgelag_base::math::{log10, power_of_ten};
 use edgelag_base::words::format_trimmed;
-use edgelag_model::case::{MetricUnit, Stat};
+use edgelag_model::case::{Stat, Unit};
 use edgelag_stats::Estimate;
 
 use super::numbers::range;
@@ -160,20 +160,20 @@ fn decimal_exponent(value: f64) -> i32 {
 }
 
 /// The format in which people read a statistic of a metric with this unit.
-pub fn formatter(unit: MetricUnit, stat: Stat) -> NumberFormat {
+pub fn formatter(unit: Unit, stat: Stat) -> NumberFormat {
     match unit {
-        MetricUnit::Seconds => seconds,
-        MetricUnit::Number if stat.is_rate() => percent,
-        MetricUnit::Number => short,
-        MetricUnit::Dollars => dollars,
-        MetricUnit::PerSecond => per_second,
-        MetricUnit::Bytes => bytes,
-        MetricUnit::BytesPerSecond => |value| format!("{}/s", bytes(value)),
+        Unit::Seconds => seconds,
+        Unit::Share | Unit::Count if stat.is_rate() => percent,
+        Unit::Share | Unit::Count => short,
+        Unit::Dollars => dollars,
+        Unit::PerSecond => per_second,
+        Unit::Bytes => bytes,
+        Unit::BytesPerSecond => |value| format!("{}/s", bytes(value)),
     }
 }
 
 /// An estimate with its interval, in the unit that fits, for people: `12.3 ± 0.4 ms`.
-pub fn with_unit(estimate: &Estimate, unit: MetricUnit, stat: Stat) -> String {
+pub fn with_unit(estimate: &Estimate, unit: Unit, stat: Stat) -> String {
     format_estimate(estimate, formatter(unit, stat))
 }
 
@@ -290,13 +290,10 @@ mod tests {
             ["0 B", "999 B", "1.5 MB"]
         );
         assert_eq!(
-            formatter(MetricUnit::BytesPerSecond, Stat::Rate)(250_000.0),
+            formatter(Unit::BytesPerSecond, Stat::Rate)(250_000.0),
             "250 kB/s"
         );
-        assert_eq!(
-            formatter(MetricUnit::PerSecond, Stat::Rate)(21.825),
-            "21.8/s"
-        );
+        assert_eq!(formatter(Unit::PerSecond, Stat::Rate)(21.825), "21.8/s");
         assert_eq!(percent(0.99999), "99.999%");
         assert_eq!(csv_number(0.1 + 0.2), "0.3");
         assert_eq!(csv_number(1.0), "1");

@@ -1,7 +1,7 @@
 //! Values as text: few digits, each in its natural unit.
 
 use edgelag_experiment::{Bound, MAX_EXTRA_DIGITS, MetricValue, Missing, Rounded};
-use edgelag_model::case::{Metric, Operator, Threshold, Unit};
+use edgelag_model::case::{MetricKey, Operator, Threshold, Unit};
 use edgelag_stats::Estimate;
 
 /// Stands before a time of which only a lower bound is known.
@@ -12,11 +12,11 @@ pub const UNCERTAIN: &str = "~";
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
 /// A metric value with its unit, such as `4.8 ms`.
-pub fn amount(metric: Metric, value: f64) -> String {
+pub fn amount(metric: MetricKey, value: f64) -> String {
     amount_with(metric, value, 0)
 }
 
-pub(crate) fn amount_with(metric: Metric, value: f64, extra_digits: u8) -> String {
+pub(crate) fn amount_with(metric: MetricKey, value: f64, extra_digits: u8) -> String {
     with_unit(
         Rounded::from_metric(metric, value, extra_digits),
         metric.unit(),
@@ -41,7 +41,7 @@ pub fn exact_time(seconds: f64) -> String {
 
 /// A metric value, marked if it is only a lower bound. If rare operations leave a time
 /// open between two bounds, it has both, such as `4.8 s (≤ 15 s)`.
-pub fn value_text(metric: Metric, value: &MetricValue, extra_digits: u8) -> String {
+pub fn value_text(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
     let text = amount_with(metric, value.value(), extra_digits);
     if !value.is_at_least || value.value().is_infinite() {
         return text;
@@ -68,7 +68,7 @@ pub(crate) fn missing_text(missing: Missing) -> &'static str {
 }
 
 /// Whether a value that matters is so unsure that a table without intervals has to mark it.
-pub(crate) fn is_uncertain(metric: Metric, value: &MetricValue) -> bool {
+pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
     // A percentile between two modes can sit at one end of its interval.
     let (low, _) = value.range();
     let may_be_far_lower = metric.unit() == Unit::Seconds
@@ -80,7 +80,7 @@ pub(crate) fn is_uncertain(metric: Metric, value: &MetricValue) -> bool {
 }
 
 /// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.
-pub fn has_wide_interval(metric: Metric, estimate: &Estimate) -> bool {
+pub fn has_wide_interval(metric: MetricKey, estimate: &Estimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
     };
@@ -94,12 +94,12 @@ pub fn has_wide_interval(metric: Metric, estimate: &Estimate) -> bool {
 }
 
 /// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
-pub fn interval(metric: Metric, value: &MetricValue) -> String {
+pub fn interval(metric: MetricKey, value: &MetricValue) -> String {
     interval_with(metric, value, 0)
 }
 
 /// An [`interval`] with more digits.
-pub(crate) fn interval_with(metric: Metric, value: &MetricValue, extra_digits: u8) -> String {
+pub(crate) fn interval_with(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
     let Some((low, high)) = value.estimate.interval else {
         return String::new();
     };
@@ -196,28 +196,28 @@ mod tests {
     #[test]
     fn values_have_two_digits_and_three_from_100_on() {
         let examples = [
-            (Metric::StaleRate, 0.0, "0%"),
-            (Metric::StaleRate, 0.000_04, "<0.01%"),
-            (Metric::StaleRate, 0.000_87, "0.087%"),
-            (Metric::StaleRate, 0.2549, "25%"),
-            (Metric::StaleRate, 0.9934, "99.3%"),
-            (Metric::StaleRate, 0.999_72, "99.97%"),
-            (Metric::StaleRate, 0.999_99, ">99.99%"),
-            (Metric::StaleRate, 1.0, "100%"),
-            (Metric::READ_P50, 0.0, "<0.1 ms"),
-            (Metric::READ_P50, 0.004_76, "4.8 ms"),
-            (Metric::READ_P50, 0.0997, "100 ms"),
-            (Metric::READ_P99, 0.1504, "150 ms"),
-            (Metric::READ_P99, 0.9996, "1 s"),
-            (Metric::MAX_STALENESS, 0.0, "0 s"),
-            (Metric::MAX_STALENESS, 76.8, "77 s"),
-            (Metric::MAX_STALENESS, 3_600.0, "60 min"),
-            (Metric::MAX_STALENESS, 86_400.0, "24 h"),
-            (Metric::MAX_STALENESS, 1e6, "12 days"),
-            (Metric::MAX_STALENESS, f64::INFINITY, "no end seen"),
-            (Metric::Cost, 4_268.0, "$4,270"),
-            (Metric::Cost, 1_234_567.0, "$1,230,000"),
-            (Metric::OriginRequests, 0.264, "0.26/s"),
+            (MetricKey::STALE_RATE, 0.0, "0%"),
+            (MetricKey::STALE_RATE, 0.000_04, "<0.01%"),
+            (MetricKey::STALE_RATE, 0.000_87, "0.087%"),
+            (MetricKey::STALE_RATE, 0.2549, "25%"),
+            (MetricKey::STALE_RATE, 0.9934, "99.3%"),
+            (MetricKey::STALE_RATE, 0.999_72, "99.97%"),
+            (MetricKey::STALE_RATE, 0.999_99, ">99.99%"),
+            (MetricKey::STALE_RATE, 1.0, "100%"),
+            (MetricKey::READ_P50, 0.0, "<0.1 ms"),
+            (MetricKey::READ_P50, 0.004_76, "4.8 ms"),
+            (MetricKey::READ_P50, 0.0997, "100 ms"),
+            (MetricKey::READ_P99, 0.1504, "150 ms"),
+            (MetricKey::READ_P99, 0.9996, "1 s"),
+            (MetricKey::MAX_STALENESS, 0.0, "0 s"),
+            (MetricKey::MAX_STALENESS, 76.8, "77 s"),
+            (MetricKey::MAX_STALENESS, 3_600.0, "60 min"),
+            (MetricKey::MAX_STALENESS, 86_400.0, "24 h"),
+            (MetricKey::MAX_STALENESS, 1e6, "12 days"),
+            (MetricKey::MAX_STALENESS, f64::INFINITY, "no end seen"),
+            (MetricKey::MONTHLY_COST, 4_268.0, "$4,270"),
+            (MetricKey::MONTHLY_COST, 1_234_567.0, "$1,230,000"),
+            (MetricKey::ORIGIN_REQUESTS, 0.264, "0.26/s"),
         ];
         for (metric, value, expected) in examples {
             assert_eq!(amount(metric, value), expected);

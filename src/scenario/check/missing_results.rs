@@ -5,8 +5,8 @@ use indexmap::IndexMap;
 
 use edgelag_base::{LocationIx, NamespaceIx, Probability};
 use edgelag_model::case::{
-    Case, EACH_LOCATION, Flow, FlowFailure, LocationFilter, Measure, Metric, MetricDefinition,
-    MetricName, OpLabel, Population, Prerequisite, RowSelection, Selection, Stat, Stream,
+    Case, EACH_LOCATION, Flow, FlowFailure, LocationFilter, MetricDefinition, MetricKey,
+    MetricName, MetricSelector, OpLabel, Population, Prerequisite, RowSelection, Stat, Stream,
 };
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
@@ -25,7 +25,7 @@ struct MissingResult<'c> {
 
 /// A warning for each threshold without a result in some case.
 pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_by_threshold: IndexMap<(&str, Metric), CasesWithThreshold> = IndexMap::new();
+    let mut cases_by_threshold: IndexMap<(&str, MetricKey), CasesWithThreshold> = IndexMap::new();
     for case in cases {
         for threshold in &case.thresholds {
             let cases = cases_by_threshold
@@ -60,7 +60,7 @@ pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
 }
 
 /// The reason why this case has no value for a metric; `None` if it may have one.
-pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
+pub fn why_no_value(case: &Case, selection: &MetricSelector) -> Option<String> {
     if selection.metric.is_of_flows() {
         return why_no_flow_value(case, selection);
     }
@@ -71,7 +71,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
         LocationFilter::One(code) => Some(code.clone()),
     };
 
-    if selection.metric == Metric::Cost
+    if selection.metric == MetricKey::MONTHLY_COST
         && selection.namespace.is_none()
         && let Some(free) = case
             .namespaces
@@ -82,7 +82,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
     }
 
     let mut first_reason = None;
-    for measure in selection.metric.measures() {
+    for measure in selection.metric.row_keys() {
         let rows = RowSelection {
             metric: measure.definition(),
             namespace: selection.namespace.clone(),
@@ -98,7 +98,7 @@ pub fn why_no_value(case: &Case, selection: &Selection) -> Option<String> {
 }
 
 /// The reason why no selected flow has a value for a metric; `None` if one may have it.
-fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
+fn why_no_flow_value(case: &Case, selection: &MetricSelector) -> Option<String> {
     let mut flows = case.selected_flows(selection);
     if flows.is_empty() {
         return Some("no client has `steps`, so there are no flows".to_owned());
@@ -118,10 +118,10 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
         }
     }
 
-    let measure = selection.metric.main_measure();
+    let measure = selection.metric;
     let can_fail = |flow: &&Flow| {
         let is_counted = |&cause: &FlowFailure| {
-            [Measure::FLOW_FAILURES, Measure::flow_failures_by(cause)].contains(&measure)
+            [MetricKey::FLOW_FAILURES, MetricKey::flow_failures_by(cause)].contains(&measure)
         };
         FlowFailure::ALL
             .into_iter()
@@ -140,7 +140,7 @@ fn why_no_flow_value(case: &Case, selection: &Selection) -> Option<String> {
             flows.iter().any(compares_keys),
             "requires a version that changes",
         ),
-        Prerequisite::FlowFailures if measure == Measure::FLOW_FAILURES => (
+        Prerequisite::FlowFailures if measure == MetricKey::FLOW_FAILURES => (
             flows.iter().any(can_fail),
             "can fail, or requires a version that changes",
         ),

@@ -2,7 +2,7 @@
 
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_experiment::Scope;
-use edgelag_model::case::{Case, Flow, FlowFailure, Measure, MetricName};
+use edgelag_model::case::{Case, Flow, FlowFailure, MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::cycles::{Cycle, EdgeCaches};
@@ -79,8 +79,8 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
     let stale_rate = mean_over_reads(&cycles, Cycle::stale);
     if caches.tier.purge.is_some() {
         return vec![
-            Expected::new(namespace, Measure::HIT_RATIO, hit_ratio, PURGED_HITS),
-            Expected::new(namespace, Measure::STALE_RATE, stale_rate, PURGED_STALE),
+            Expected::new(namespace, MetricKey::HIT_RATIO, hit_ratio, PURGED_HITS),
+            Expected::new(namespace, MetricKey::STALE_RATE, stale_rate, PURGED_STALE),
         ];
     }
 
@@ -90,17 +90,17 @@ fn of_random_reads(caches: &EdgeCaches) -> Vec<Expected> {
         .map(|cycle| cycle.count / cycle.length())
         .sum();
     vec![
-        Expected::new(namespace, Measure::HIT_RATIO, hit_ratio, HITS),
-        Expected::new(namespace, Measure::STALE_RATE, stale_rate, STALE),
+        Expected::new(namespace, MetricKey::HIT_RATIO, hit_ratio, HITS),
+        Expected::new(namespace, MetricKey::STALE_RATE, stale_rate, STALE),
         Expected::new(
             namespace,
-            Measure::mean(OpKind::Read, MetricName::Behind),
+            MetricKey::mean(OpKind::Read, MetricName::Behind),
             behind,
             BEHIND,
         ),
         Expected::new(
             namespace,
-            Measure::rate(OpKind::Read, MetricName::OriginRequests),
+            MetricKey::rate(OpKind::Read, MetricName::OriginRequests),
             fetches,
             FETCHES,
         ),
@@ -145,7 +145,7 @@ fn missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
 
     Some(Expected {
         scope: Scope::for_flow(&flow.name),
-        measure: Measure::flow_failures_by(FlowFailure::ReadYourWrites),
+        measure: MetricKey::flow_failures_by(FlowFailure::ReadYourWrites),
         value: stale / all,
         formula: MISSED_OWN,
     })

@@ -6,7 +6,7 @@
 use edgelag_base::math::exp;
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::cache::{EvictionSpec, Limit, Tier};
-use edgelag_model::case::{Case, Measure};
+use edgelag_model::case::{Case, MetricKey};
 use edgelag_model::station::ServerRole;
 use edgelag_scenario::TURNOVERS;
 
@@ -62,7 +62,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let formula = common_eviction.map_or(LRU, Eviction::formula);
     Some(Expected::new(
         caches.namespace,
-        Measure::HIT_RATIO,
+        MetricKey::HIT_RATIO,
         hits / reads,
         formula,
     ))

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use edgelag_base::dist::Dist;
 use edgelag_base::math::exp_m1;
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
-use edgelag_model::case::{Case, Measure, MetricName};
+use edgelag_model::case::{Case, MetricKey, MetricName};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::PolicyKind;
@@ -55,7 +55,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
         overwritten += weight * -exp_m1(-concurrent_updates);
     }
 
-    let share = |metric| Measure::rate(OpKind::Update, metric);
+    let share = |metric| MetricKey::rate(OpKind::Update, metric);
     Some(vec![
         Expected::new(namespace, share(MetricName::IncrementsKept), kept, KEPT),
         Expected::new(

@@ -12,7 +12,7 @@ mod quorums;
 
 use edgelag_base::NamespaceIx;
 use edgelag_experiment::{CaseSummary, Row, Scope};
-use edgelag_model::case::{Case, Measure, Namespace};
+use edgelag_model::case::{Case, MetricKey, Namespace};
 
 const NANOS_PER_SECOND: f64 = 1e9;
 
@@ -45,14 +45,14 @@ pub struct TheoryRow {
 #[derive(Clone, Debug)]
 struct Expected {
     scope: Scope,
-    measure: Measure,
+    measure: MetricKey,
     value: f64,
     formula: Formula,
 }
 
 impl Expected {
     /// A value of a namespace over all locations.
-    fn new(namespace: &Namespace, measure: Measure, value: f64, formula: Formula) -> Expected {
+    fn new(namespace: &Namespace, measure: MetricKey, value: f64, formula: Formula) -> Expected {
         Expected {
             scope: Scope::for_namespace(&namespace.name),
             measure,

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use edgelag_base::NamespaceIx;
 use edgelag_base::math::ln;
 use edgelag_experiment::Scope;
-use edgelag_model::case::{Case, Measure, MetricName, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, Stat};
 use edgelag_model::station::{ServiceKind, StationSpec};
 use edgelag_model::workload::OpKind;
 
@@ -67,7 +67,7 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
 
     let at_replica = |metric, stat, value, formula| Expected {
         scope: Scope::from_station(case, station),
-        measure: Measure::for_all_ops(metric, stat),
+        measure: MetricKey::for_all_ops(metric, stat),
         value,
         formula,
     };

@@ -5,7 +5,7 @@ use itertools::Itertools;
 
 use edgelag_base::math::{exp, ln};
 use edgelag_base::{LocationIx, NamespaceIx};
-use edgelag_model::case::{Case, Measure, MetricName, Namespace, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, Namespace, Stat};
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{PolicyKind, QuorumSizes};
 use edgelag_model::workload::OpKind;
@@ -54,7 +54,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 }
 
 fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expected> {
-    let row = |stat, value| Expected::new(namespace, Measure::latency(op, stat), value, LATENCY);
+    let row = |stat, value| Expected::new(namespace, MetricKey::latency(op, stat), value, LATENCY);
     vec![
         row(Stat::Mean, latency.mean()),
         row(Stat::P50, latency.quantile(0.5)),
@@ -65,7 +65,7 @@ fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expe
 /// The share of fresh reads at the commit, and the times until more of them are fresh.
 fn visibility(namespace: &Namespace, quorums: &Quorums) -> Option<Vec<Expected>> {
     let stale = quorums.stale_at_commit();
-    let fresh_at_commit = Measure::rate(OpKind::Read, MetricName::FreshAtCommit);
+    let fresh_at_commit = MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit);
     let mut values = vec![Expected::new(
         namespace,
         fresh_at_commit,
@@ -76,7 +76,7 @@ fn visibility(namespace: &Namespace, quorums: &Quorums) -> Option<Vec<Expected>>
     for stat in [Stat::P50, Stat::P99, Stat::P99_9] {
         let still_stale = 1.0 - stat.quantile()?;
         let time = ln(stale / still_stale) * quorums.write.request / f64::from(quorums.sizes.r);
-        let measure = Measure::new(OpKind::Read, MetricName::TVisibility, stat);
+        let measure = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
         values.push(Expected::new(namespace, measure, time.max(0.0), VISIBLE));
     }
     Some(values)

@@ -6,7 +6,7 @@ use edgelag_experiment::{
     self as experiment, CaseMetrics, Check, Doubt, Lack, MetricValue, Missing, Results, Scope,
     Status,
 };
-use edgelag_model::case::{FlowFailure, LocationFilter, Measure, Metric, Period, Selection, Stat};
+use edgelag_model::case::{FlowFailure, LocationFilter, MetricKey, MetricSelector, Period, Stat};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 use edgelag_test_support::fixtures::flows::{CACHED_SITE, SIGNUP};
@@ -30,12 +30,12 @@ impl Run {
         Run { scenario, results }
     }
 
-    fn get(&self, selection: impl Into<Selection>) -> Result<MetricValue, Missing> {
+    fn get(&self, selection: impl Into<MetricSelector>) -> Result<MetricValue, Missing> {
         CaseMetrics::new(&self.scenario.cases[0], &self.results.summary.cases()[0]).get(selection)
     }
 
     #[track_caller]
-    fn number(&self, selection: impl Into<Selection>) -> f64 {
+    fn number(&self, selection: impl Into<MetricSelector>) -> f64 {
         self.get(selection).unwrap().value()
     }
 }
@@ -50,20 +50,20 @@ fn with_two_retries() -> String {
     SIGNUP.replace("retries = 3", "retries = 2")
 }
 
-fn by_cause(cause: FlowFailure) -> Metric {
-    Metric::Other(Measure::flow_failures_by(cause))
+fn by_cause(cause: FlowFailure) -> MetricKey {
+    MetricKey::flow_failures_by(cause)
 }
 
 /// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
 #[test]
 fn unbroken_flows_have_a_time_and_retries() {
     let run = Run::new(SIGNUP);
-    let most_retries = Metric::Other(Measure::FLOW_RETRIES.with_stat(Stat::Max));
+    let most_retries = MetricKey::FLOW_RETRIES.with_stat(Stat::Max);
 
-    assert_eq!(run.number(Metric::FlowFailures), 0.0);
-    assert_near(run.number(Metric::FlowTime(Stat::Mean)), 1.7);
-    assert_near(run.number(Metric::FLOW_P99), 3.2);
-    assert_eq!(run.number(Metric::FlowRetries), 1.5);
+    assert_eq!(run.number(MetricKey::FLOW_FAILURES), 0.0);
+    assert_near(run.number(MetricKey::flow_time(Stat::Mean)), 1.7);
+    assert_near(run.number(MetricKey::FLOW_P99), 3.2);
+    assert_eq!(run.number(MetricKey::FLOW_RETRIES), 1.5);
     assert_eq!(run.number(most_retries), 3.0);
 }
 
@@ -72,14 +72,15 @@ fn unbroken_flows_have_a_time_and_retries() {
 fn failed_flows_count_by_cause_and_where_their_users_are() {
     let run = Run::new(&with_two_retries());
     let at = |city: &str| {
-        Selection::new(Metric::FlowFailures).at_locations(LocationFilter::One(city.to_owned()))
+        MetricSelector::new(MetricKey::FLOW_FAILURES)
+            .at_locations(LocationFilter::One(city.to_owned()))
     };
 
-    assert_eq!(run.number(Metric::FlowFailures), 0.5);
+    assert_eq!(run.number(MetricKey::FLOW_FAILURES), 0.5);
     assert_eq!(run.number(by_cause(FlowFailure::ReadYourWrites)), 0.5);
     assert_eq!(run.number(at("a")), 1.0);
     assert_eq!(run.number(at("b")), 0.0);
-    assert_near(run.number(Metric::FLOW_P99), 0.2);
+    assert_near(run.number(MetricKey::FLOW_P99), 0.2);
 
     let impossible = Err(Missing::Untested(Lack::Provocation));
     assert_eq!(run.get(by_cause(FlowFailure::TooNew)), impossible);
@@ -99,7 +100,10 @@ fn flows_that_all_break_meet_no_threshold_for_their_time() {
 #[test]
 fn the_bound_for_no_failed_flow_follows_from_the_number_of_changes() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
-        let failed = Run::new(text).get(Metric::FlowFailures).unwrap().estimate;
+        let failed = Run::new(text)
+            .get(MetricKey::FLOW_FAILURES)
+            .unwrap()
+            .estimate;
         assert_eq!(failed.value, 0.0);
         let (_, bound) = failed.interval.unwrap();
         assert_near(bound, 1.0 - 0.05_f64.powf(1.0 / changes));
@@ -131,7 +135,7 @@ fn other_writes_are_no_changes() {
     let changes = run
         .results
         .summary
-        .get("", &visitors, Measure::FLOW_CHANGES);
+        .get("", &visitors, MetricKey::FLOW_CHANGES);
     assert_eq!(changes.unwrap().estimate.n, 20);
 }
 
@@ -155,7 +159,7 @@ fn flows_without_a_change_are_untested_even_beside_others() {
     let untested = Missing::Untested(Lack::Changes);
 
     for text in [never.clone(), format!("{never}{own}")] {
-        assert_eq!(Run::new(&text).get(Metric::FlowFailures), Err(untested));
+        assert_eq!(Run::new(&text).get(MetricKey::FLOW_FAILURES), Err(untested));
         for threshold in ["flow_failures == 0", "flow_failures < 99%"] {
             assert_eq!(
                 check(threshold, &text).doubt,
@@ -198,9 +202,9 @@ fn flows_that_cannot_break_are_not_shown_as_good() {
 #[test]
 fn a_deployment_counts_only_if_it_is_named_or_breaks() {
     let run = Run::new(CACHED_SITE);
-    assert_eq!(run.number(Metric::FLOW_P99), 0.0);
+    assert_eq!(run.number(MetricKey::FLOW_P99), 0.0);
     assert_near(
-        run.number(Selection::new(Metric::FLOW_P99).of_flow("deploy")),
+        run.number(MetricSelector::new(MetricKey::FLOW_P99).of_flow("deploy")),
         5.0,
     );
 
@@ -215,7 +219,7 @@ fn a_deployment_counts_only_if_it_is_named_or_breaks() {
         for = '600s'
     "};
     let failed = Run::new(&format!("{cut_off}{fault}"))
-        .get(Metric::FlowFailures)
+        .get(MetricKey::FLOW_FAILURES)
         .unwrap();
 
     assert_eq!(failed.value(), 1.0);
@@ -245,9 +249,10 @@ start = "40s"
 for = "20s"
 "#;
     let run = Run::new(text);
-    let in_period = |period| run.number(Selection::new(Metric::FlowFailures).in_period(period));
+    let in_period =
+        |period| run.number(MetricSelector::new(MetricKey::FLOW_FAILURES).in_period(period));
 
-    assert_eq!(run.number(Metric::FlowFailures), 1.0);
+    assert_eq!(run.number(MetricKey::FLOW_FAILURES), 1.0);
     assert_eq!(run.number(by_cause(FlowFailure::Error)), 1.0);
     assert_eq!(in_period(Period::Before), 0.0);
     assert_eq!(in_period(Period::After), 0.0);

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_report::charts::Tone;
 use edgelag_report::charts::story::{Lane, Period, Step, Story};
 use edgelag_report::charts::values::for_drawing;
@@ -127,5 +127,5 @@ impl Sheet {
 
 /// With the digits of the summary, and never broken across lines.
 pub(super) fn duration(span: Duration) -> String {
-    amount(Metric::MAX_STALENESS, span.as_secs_f64()).replace(' ', "\u{a0}")
+    amount(MetricKey::MAX_STALENESS, span.as_secs_f64()).replace(' ', "\u{a0}")
 }

@@ -179,32 +179,43 @@ impl fmt::Display for Stat {
     }
 }
 
-edgelag_base::named! {
-    /// The unit of the values of a metric.
-    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub enum MetricUnit {
-        /// A plain number. If the statistic [is a rate](Stat::is_rate), it is a share from 0 to 1.
-        Number = "1",
-        /// Seconds.
-        Seconds = "s",
-        /// Events per second.
-        PerSecond = "1/s",
-        /// Bytes.
-        Bytes = "B",
-        /// Bytes per second.
-        BytesPerSecond = "B/s",
-        /// US dollars.
-        Dollars = "USD",
+/// The unit of a metric's values.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unit {
+    /// A fraction, displayed as a percentage.
+    Share,
+    /// A dimensionless number.
+    Count,
+    Seconds,
+    /// Events per second.
+    PerSecond,
+    Bytes,
+    BytesPerSecond,
+    /// US dollars per month.
+    Dollars,
+}
+
+impl Unit {
+    /// Returns the symbol that CSV and JSON files use.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Unit::Share | Unit::Count => "1",
+            Unit::Seconds => "s",
+            Unit::PerSecond => "1/s",
+            Unit::Bytes => "B",
+            Unit::BytesPerSecond => "B/s",
+            Unit::Dollars => "USD",
+        }
     }
 }
 
-impl fmt::Display for MetricUnit {
+impl fmt::Display for Unit {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         formatter.pad(self.name())
     }
 }
 
-impl Serialize for MetricUnit {
+impl Serialize for Unit {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(self.name())
     }

@@ -3,13 +3,13 @@
 
 mod columns;
 mod conditions;
-mod measure;
+mod key;
 mod row_selection;
 mod table;
 
-pub use columns::{MetricUnit, OpLabel, Stat};
+pub use columns::{OpLabel, Stat, Unit};
 pub use conditions::{Prerequisite, TestedBy};
-pub use measure::Measure;
+pub use key::{MetricKey, WRITE_KINDS};
 pub use row_selection::{EACH_LOCATION, RowSelection};
 pub use table::{METRICS, MetricName};
 
@@ -22,6 +22,17 @@ pub enum Better {
     Higher,
     /// The metric describes the workload, not its quality.
     Neither,
+}
+
+/// How the rows that a selector matches combine into one value.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Combine {
+    /// The worst operation in the worst namespace counts.
+    Worst,
+    /// A namespace's operations form one sample, and the worst namespace counts.
+    Pooled,
+    /// Operations and namespaces add up.
+    Sum,
 }
 
 /// From which share a metric is a harm: something that every summary reports without being asked.
@@ -79,7 +90,7 @@ pub struct MetricDefinition {
     /// Its definition, as a sentence without a full stop.
     pub meaning: &'static str,
     /// Unit of its values.
-    pub unit: MetricUnit,
+    pub unit: Unit,
     /// Statistics over all locations; empty if it exists only for single locations. The first one
     /// is the default in thresholds.
     pub stats: &'static [Stat],
@@ -91,6 +102,7 @@ pub struct MetricDefinition {
     pub has_phases_at_locations: bool,
     /// Operations that it is reported for. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
+    pub combine: Combine,
     /// How comparisons rank its values.
     pub better: Better,
     /// `None` if no value is a harm.
@@ -123,25 +135,16 @@ impl MetricDefinition {
         }
     }
 
-    /// Whether a statistic is a share, from 0 to 1.
-    pub(crate) fn is_share(&self, stat: Stat) -> bool {
-        let is_peak_load = self.id == MetricName::Utilization && stat == Stat::Max;
-        is_peak_load || (self.unit == MetricUnit::Number && stat.is_rate())
-    }
-
     /// The range of its default statistic, in words for the reference.
     pub fn range(&self) -> &'static str {
-        if self.is_share(self.default_stat(None)) {
-            return "0 to 1";
-        }
-
         match self.unit {
-            MetricUnit::Seconds => "0 s or more",
-            MetricUnit::PerSecond => "0/s or more",
-            MetricUnit::Bytes => "0 B or more",
-            MetricUnit::BytesPerSecond => "0 B/s or more",
-            MetricUnit::Dollars => "$0 or more",
-            MetricUnit::Number => "0 or more",
+            Unit::Seconds => "0 s or more",
+            Unit::PerSecond => "0/s or more",
+            Unit::Bytes => "0 B or more",
+            Unit::BytesPerSecond => "0 B/s or more",
+            Unit::Dollars => "$0 or more",
+            Unit::Share => "0 to 1",
+            Unit::Count => "0 or more",
         }
     }
 

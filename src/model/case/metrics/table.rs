@@ -9,7 +9,8 @@ use std::fmt;
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
 use super::{
-    Better, Harm, Independent, MetricDefinition, MetricUnit, OpLabel, Prerequisite, Stat, TestedBy,
+    Better, Combine, Harm, Independent, MetricDefinition, OpLabel, Prerequisite, Stat, TestedBy,
+    Unit,
 };
 use crate::price::CostItem;
 
@@ -80,7 +81,7 @@ const COST_PARTS: &[OpLabel] = &[
 ];
 
 /// A metric that is not yet reported anywhere.
-const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> MetricDefinition {
+const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> MetricDefinition {
     MetricDefinition {
         id,
         name,
@@ -92,6 +93,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
         in_phases: &[],
         has_phases_at_locations: false,
         ops: &[],
+        combine: Combine::Worst,
         better: Better::Neither,
         harm: None,
         independent: Trials,
@@ -106,7 +108,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: MetricUnit) -> 
 const fn all_and_each_location(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
@@ -122,7 +124,7 @@ const fn all_and_each_location(
 const fn all_locations_only(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
@@ -137,7 +139,7 @@ const fn all_locations_only(
 const fn of_sites(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
 ) -> MetricDefinition {
     MetricDefinition {
@@ -151,7 +153,7 @@ const fn of_sites(
 const fn of_anomalies(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
@@ -164,7 +166,7 @@ const fn of_anomalies(
 const fn of_failures(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
     ops: &'static [OpLabel],
 ) -> MetricDefinition {
@@ -177,7 +179,7 @@ const fn of_failures(
 const fn of_flows(
     id: MetricName,
     name: &'static str,
-    unit: MetricUnit,
+    unit: Unit,
     stats: &'static [Stat],
 ) -> MetricDefinition {
     MetricDefinition {
@@ -208,6 +210,10 @@ impl MetricDefinition {
             has_phases_at_locations: true,
             ..self.in_phases(stats)
         }
+    }
+
+    const fn combine(self, combine: Combine) -> MetricDefinition {
+        MetricDefinition { combine, ..self }
     }
 
     const fn counts_traffic(self) -> MetricDefinition {
@@ -278,7 +284,7 @@ macro_rules! metrics {
     )*) => {
         /// All metrics, in the order of `summary.csv`.
         pub static METRICS: &[MetricDefinition] = &[$(
-            $constructor(MetricName::$Variant, $name, MetricUnit::$unit, $($argument),*)
+            $constructor(MetricName::$Variant, $name, Unit::$unit, $($argument),*)
                 .labeled($label)
                 .means($meaning)
                 .requires(Prerequisite::$prerequisite)
@@ -321,21 +327,22 @@ impl fmt::Display for MetricName {
 }
 
 metrics! {
-    ErrorRate = of_failures("error_rate", Number, ERRORS, ANY)
+    ErrorRate = of_failures("error_rate", Share, ERRORS, ANY)
         .labeled("errors")
         .means("Share of operations that failed, after any retries; also by cause")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .combine(Combine::Pooled)
         .in_phases_at_locations(ERRORS)
         .harm(Harm::OnePercent),
 
-    Retries = of_failures("retries", Number, MEAN, ANY)
+    Retries = of_failures("retries", Count, MEAN, ANY)
         .labeled("retries")
         .means("Mean number of retries per operation")
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
-    Hedges = all_and_each_location("hedges", Number, MEAN, ANY)
+    Hedges = all_and_each_location("hedges", Count, MEAN, ANY)
         .labeled("hedged requests")
         .means("Mean number of hedged requests per operation")
         .requires(Nothing)
@@ -347,11 +354,12 @@ metrics! {
         .means("Successful operations per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .combine(Combine::Sum)
         .counts_traffic()
         .in_phases_at_locations(RATE)
         .more_is_better(),
 
-    StaleRate = of_anomalies("stale_rate", Number, RATE, READING)
+    StaleRate = of_anomalies("stale_rate", Share, RATE, READING)
         .labeled("stale reads")
         .means(
             "Share of successful reads that are stale: a newer write had committed before the read \
@@ -361,7 +369,7 @@ metrics! {
         .tested_by(Writes)
         .in_phases_at_locations(RATE),
 
-    NotFound = all_locations_only("not_found", Number, RATE, READ)
+    NotFound = all_locations_only("not_found", Share, RATE, READ)
         .labeled("not-found reads")
         .means("Share of successful reads that found no value")
         .requires(Nothing)
@@ -370,14 +378,14 @@ metrics! {
         .independent_events(Writes)
         .harm(Harm::OnePercent),
 
-    AheadRate = all_and_each_location("ahead_rate", Number, RATE, READING)
+    AheadRate = all_and_each_location("ahead_rate", Share, RATE, READING)
         .labeled("uncommitted reads")
         .means("Share of successful reads that returned a write before it had committed")
         .requires(Nothing)
         .tested_by(Writes)
         .independent_events(Writes),
 
-    Behind = all_and_each_location("behind", Number, MEAN, READING)
+    Behind = all_and_each_location("behind", Count, MEAN, READING)
         .labeled("versions behind")
         .means("Mean number of committed versions that a read is behind")
         .requires(Nothing)
@@ -401,11 +409,12 @@ metrics! {
         .means("Time from the intended start of an operation at the client to its response")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .combine(Combine::Pooled)
         .in_phases(LATENCIES)
         .at_locations(LATENCIES_OF_A_LOCATION)
         .less_is_better(),
 
-    LostUpdates = of_anomalies("lost_updates", Number, RATE, UPDATE)
+    LostUpdates = of_anomalies("lost_updates", Share, RATE, UPDATE)
         .labeled("lost updates")
         .means(
             "Lost updates: share of committed updates based on an outdated version (merging \
@@ -415,7 +424,7 @@ metrics! {
         .tested_by(Hazards)
         .harm(Harm::OnePercent),
 
-    OverwrittenUpdates = of_anomalies("overwritten_updates", Number, RATE, UPDATE)
+    OverwrittenUpdates = of_anomalies("overwritten_updates", Share, RATE, UPDATE)
         .labeled("overwritten updates")
         .means(
             "Share of committed updates that were overwritten by an update that had not seen them"
@@ -423,7 +432,7 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
-    HitRatio = all_and_each_location("hit_ratio", Number, RATE, READ)
+    HitRatio = all_and_each_location("hit_ratio", Share, RATE, READ)
         .labeled("hit ratio")
         .means(
             "Share of reads that hit the first cache tier: the local caches, \
@@ -435,14 +444,14 @@ metrics! {
         .independent_events(Fetches)
         .more_is_better(),
 
-    CoalescedRatio = all_and_each_location("coalesced_ratio", Number, RATE, READ)
+    CoalescedRatio = all_and_each_location("coalesced_ratio", Share, RATE, READ)
         .labeled("coalesced requests")
         .means("Share of requests to edge caches that were coalesced with a fetch in progress")
         .requires(Caches)
         .tested_by(AnyTraffic)
         .independent_events(Fetches),
 
-    EdgeHitRatio = all_and_each_location("edge_hit_ratio", Number, RATE, READ)
+    EdgeHitRatio = all_and_each_location("edge_hit_ratio", Share, RATE, READ)
         .labeled("edge hit ratio")
         .means("Share of local cache misses that hit an edge cache")
         .requires(EdgeBehindLocal)
@@ -451,7 +460,7 @@ metrics! {
         .independent_events(Fetches)
         .more_is_better(),
 
-    UpperHitRatio = all_and_each_location("upper_hit_ratio", Number, RATE, READ)
+    UpperHitRatio = all_and_each_location("upper_hit_ratio", Share, RATE, READ)
         .labeled("upper-tier hit ratio")
         .means("Share of upper-tier requests that were hits")
         .requires(UpperTier)
@@ -465,6 +474,7 @@ metrics! {
         .means("Reads that reached the replicas, per second")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .combine(Combine::Sum)
         .counts_traffic()
         .in_phases(RATE)
         .less_is_better(),
@@ -484,6 +494,7 @@ metrics! {
         .means("Bytes per second that replicas returned for reads, excluding late responses")
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .combine(Combine::Sum)
         .counts_traffic()
         .less_is_better(),
 
@@ -495,7 +506,7 @@ metrics! {
         .counts_traffic()
         .less_is_better(),
 
-    PrimaryReads = all_and_each_location("primary_reads", Number, RATE, READ)
+    PrimaryReads = all_and_each_location("primary_reads", Share, RATE, READ)
         .labeled("primary reads")
         .means(
             "Share of origin requests that went to the primary or leader"
@@ -505,7 +516,7 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    WaitingReads = all_and_each_location("waiting_reads", Number, RATE, READ)
+    WaitingReads = all_and_each_location("waiting_reads", Share, RATE, READ)
         .labeled("waiting reads")
         .means(
             "Share of origin requests that waited for a replica to catch up"
@@ -522,7 +533,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    ReadYourWritesViolations = of_anomalies("read_your_writes_violations", Number, RATE, READ)
+    ReadYourWritesViolations = of_anomalies("read_your_writes_violations", Share, RATE, READ)
         .labeled("read-your-writes violations")
         .means(
             "Read-your-writes violations: among the reads of a key that their session has written, \
@@ -531,7 +542,7 @@ metrics! {
         .requires(Sessions)
         .tested_by(WritesAndHazards),
 
-    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Number, RATE, READ)
+    MonotonicReadsViolations = of_anomalies("monotonic_reads_violations", Share, RATE, READ)
         .labeled("monotonic-read violations")
         .means(
             "Monotonic-read violations: among the reads of a key whose session has already seen a \
@@ -541,7 +552,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     MonotonicWritesViolations =
-        of_anomalies("monotonic_writes_violations", Number, RATE, READ_OR_WRITE)
+        of_anomalies("monotonic_writes_violations", Share, RATE, READ_OR_WRITE)
         .labeled("monotonic-write violations")
         .means(
             "Monotonic-write violations: among the session operations that test this guarantee, \
@@ -551,7 +562,7 @@ metrics! {
         .tested_by(WritesAndHazards),
 
     WritesFollowReadsViolations =
-        of_anomalies("writes_follow_reads_violations", Number, RATE, READ_OR_WRITE)
+        of_anomalies("writes_follow_reads_violations", Share, RATE, READ_OR_WRITE)
         .labeled("writes-follow-reads violations")
         .means(
             "Writes-follow-reads violations: among the session operations that test this \
@@ -560,7 +571,7 @@ metrics! {
         .requires(Sessions)
         .tested_by(WritesAndHazards),
 
-    Siblings = all_locations_only("siblings", Number, &[Mean, Rate, Max], READING)
+    Siblings = all_locations_only("siblings", Count, &[Mean, Rate, Max], READING)
         .labeled("siblings")
         .means(
             "Number of versions that a read returned; `rate` is the share of reads that returned \
@@ -578,7 +589,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
-    IncrementsKept = all_locations_only("increments_kept", Number, RATE, UPDATE)
+    IncrementsKept = all_locations_only("increments_kept", Share, RATE, UPDATE)
         .labeled("increments kept")
         .means(
             "Final value of a counter as a share of its correct value, if each committed update \
@@ -589,7 +600,7 @@ metrics! {
         .independent_events(Writes)
         .more_is_better(),
 
-    SupersededWrites = all_locations_only("superseded_writes", Number, RATE, WRITE)
+    SupersededWrites = all_locations_only("superseded_writes", Share, RATE, WRITE)
         .labeled("superseded writes")
         .means(
             "Share of committed writes that are lost because a version with a later timestamp had \
@@ -600,7 +611,7 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    LostWrites = all_locations_only("lost_writes", Number, RATE, WRITE)
+    LostWrites = all_locations_only("lost_writes", Share, RATE, WRITE)
         .labeled("lost writes")
         .means(
             "Share of committed writes missing from the surviving history, because a disk was \
@@ -611,7 +622,7 @@ metrics! {
         .independent_events(Bursts)
         .harm(Harm::Any),
 
-    FreshAtCommit = all_locations_only("fresh_at_commit", Number, RATE, READ)
+    FreshAtCommit = all_locations_only("fresh_at_commit", Share, RATE, READ)
         .labeled("fresh reads at commit")
         .means(
             "Probability that a read that starts at the time of a commit returns that version or \
@@ -634,10 +645,11 @@ metrics! {
         .means("Cost of 30 days at the measured load")
         .requires(Price)
         .tested_by(AnyTraffic)
+        .combine(Combine::Sum)
         .counts_traffic()
         .less_is_better(),
 
-    ByteHitRatio = all_and_each_location("byte_hit_ratio", Number, RATE, READ)
+    ByteHitRatio = all_and_each_location("byte_hit_ratio", Share, RATE, READ)
         .labeled("byte hit ratio")
         .means("Share of the bytes requested from edge caches that were hits")
         .requires(BoundedCaches)
@@ -653,7 +665,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
-    CacheEntries = all_and_each_location("cache_entries", Number, MEAN, SITE)
+    CacheEntries = all_and_each_location("cache_entries", Count, MEAN, SITE)
         .labeled("cache entries")
         .means("Entries that edge caches can still serve at the end of a trial")
         .requires(BoundedCaches)
@@ -667,7 +679,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .counts_traffic(),
 
-    Recovered = all_locations_only("recovered", Number, RATE, SITE)
+    Recovered = all_locations_only("recovered", Share, RATE, SITE)
         .labeled("recovered faults")
         .means(
             "Share of assessed faults after which errors, stale reads, latency and origin \
@@ -687,7 +699,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    OriginSurge = all_locations_only("origin_surge", Number, MEAN, SITE)
+    OriginSurge = all_locations_only("origin_surge", Count, MEAN, SITE)
         .labeled("origin surge")
         .means(
             "Peak requests to the replicas after a fault, divided by the peak before it; 1 means \
@@ -697,7 +709,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    FailedAfter = all_locations_only("failed_after", Number, RATE, SITE)
+    FailedAfter = all_locations_only("failed_after", Share, RATE, SITE)
         .labeled("lasting errors")
         .means(
             "Share of operations that failed in the second half of the time after the last fault \
@@ -718,7 +730,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    Utilization = of_sites("utilization", Number, &[Rate, Max])
+    Utilization = of_sites("utilization", Share, &[Rate, Max])
         .labeled("utilization")
         .means(
             "Share of time that a location's servers were busy; `max` covers their busiest period"
@@ -736,14 +748,14 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    QueueLength = of_sites("queue_length", Number, &[Mean, Max])
+    QueueLength = of_sites("queue_length", Count, &[Mean, Max])
         .labeled("queue length")
         .means("Number of requests that waited for a free server")
         .requires(Servers)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    QueueRejections = of_sites("queue_rejections", Number, RATE)
+    QueueRejections = of_sites("queue_rejections", Share, RATE)
         .labeled("queue rejections")
         .means("Share of requests that were rejected because the queue was full")
         .requires(Servers)
@@ -759,7 +771,7 @@ metrics! {
         .counts_traffic()
         .less_is_better(),
 
-    FlowFailures = of_flows("flow_failures", Number, FLOW_FAILURES)
+    FlowFailures = of_flows("flow_failures", Share, FLOW_FAILURES)
         .labeled("failed flows")
         .means(
             "Share of flows that failed; also by cause: the required version was no longer kept, a \
@@ -779,7 +791,7 @@ metrics! {
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    FlowRetries = of_flows("flow_retries", Number, &[Mean, Max])
+    FlowRetries = of_flows("flow_retries", Count, &[Mean, Max])
         .labeled("flow retries")
         .means("Number of times that a successful flow repeated a step")
         .requires(FlowRetries)
@@ -787,7 +799,7 @@ metrics! {
         .independent_events(Changes)
         .less_is_better(),
 
-    FlowFallbacks = of_flows("flow_fallbacks", Number, RATE)
+    FlowFallbacks = of_flows("flow_fallbacks", Share, RATE)
         .labeled("flows that fall back")
         .means("Share of flows in which a read missed, and went to the primary or to a quorum")
         .requires(FlowFallbacks)

@@ -13,7 +13,7 @@ use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RateLimit, StationI
 
 use crate::cache::TtlFrom;
 use crate::case::needs::{Disturbance, Needs};
-use crate::case::{Case, Measure, Namespace, Population, Stat};
+use crate::case::{Case, MetricKey, Namespace, Population, Stat};
 use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::ReplicaLags;
 use crate::station::{ServerRole, ServiceKind, StationOwner, waiting_probability};
@@ -97,7 +97,7 @@ pub enum Reach {
 
 impl UnknownQueue {
     /// Whether the true value of a measure may differ from that of the sample.
-    pub fn affects(&self, measure: Measure) -> bool {
+    pub fn affects(&self, measure: MetricKey) -> bool {
         self.reach != Reach::Timing
             || !measure.definition().counts_traffic
             || measure.stat == Stat::Max

@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Status};
-use edgelag_model::case::{LocationFilter, Selection, Stat};
+use edgelag_model::case::{LocationFilter, MetricSelector, Stat};
 use edgelag_scenario::Search;
 
 use super::source::{Source, spread};
@@ -71,7 +71,7 @@ pub(super) fn telling_metrics<'s>(source: &'s Source, cases: &[usize]) -> Vec<&'
     };
     // Unless the scenario asks for it, another percentile of the same times would add little.
     let subject = |it: &Series| match it.role {
-        Role::Default => Selection {
+        Role::Default => MetricSelector {
             metric: it.metric().with_stat(Stat::P50),
             ..it.selection.clone()
         },

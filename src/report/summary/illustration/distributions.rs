@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use itertools::Itertools;
 
 use edgelag_experiment::{CurvePoint, Curves};
-use edgelag_model::case::{Metric, Period, Selection, Stat};
+use edgelag_model::case::{MetricKey, MetricSelector, Period, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::text::escape;
 use edgelag_stats::Estimate;
@@ -36,12 +36,12 @@ struct Overlaid<'a> {
 
 /// The share of the locations that can still return the old value; `None` if none ever does.
 pub(super) fn staleness(source: &Source) -> Option<Chart> {
-    let all = overlaid(source, Metric::MAX_STALENESS);
+    let all = overlaid(source, MetricKey::MAX_STALENESS);
 
     let mut lines = Vec::new();
     for subject in &all {
         let longest = subject
-            .text(source, Metric::MAX_STALENESS)
+            .text(source, MetricKey::MAX_STALENESS)
             .unwrap_or_default();
         let samples = still_stale(&subject.curves.propagation);
         let entry = LegendEntry {
@@ -100,10 +100,10 @@ fn still_stale(propagation: &[CurvePoint]) -> Vec<Sample> {
 /// Each kind of operation of the only namespace, or else the reads of each case or namespace.
 /// `None` if no request succeeded.
 pub(super) fn latency(source: &Source) -> Option<Chart> {
-    let mut all = overlaid(source, Metric::READ_P50);
+    let mut all = overlaid(source, MetricKey::READ_P50);
     let mut title = "Read latency distribution";
     if all.is_empty() {
-        all = overlaid(source, Metric::WRITE_P50);
+        all = overlaid(source, MetricKey::WRITE_P50);
         title = "Write latency distribution";
     }
 
@@ -136,7 +136,7 @@ pub(super) fn latency(source: &Source) -> Option<Chart> {
 
 /// The namespaces of the only case, or else the worst namespace of a few cases. All of them have a
 /// value of `metric`.
-fn overlaid<'a>(source: &Source<'a>, metric: Metric) -> Vec<Overlaid<'a>> {
+fn overlaid<'a>(source: &Source<'a>, metric: MetricKey) -> Vec<Overlaid<'a>> {
     let mut all = Vec::new();
     for case in source.few_cases(MAX_SERIES) {
         let worst = source.curves_behind(case, whole_run(metric));
@@ -164,7 +164,7 @@ fn overlaid<'a>(source: &Source<'a>, metric: Metric) -> Vec<Overlaid<'a>> {
 }
 
 impl Overlaid<'_> {
-    fn text(&self, source: &Source, metric: Metric) -> Option<String> {
+    fn text(&self, source: &Source, metric: MetricKey) -> Option<String> {
         let selection = whole_run(metric).in_namespace(&self.curves.namespace);
         let value = source.get(self.case, selection)?;
         Some(source.run.text_without_interval(metric, &value))
@@ -184,8 +184,8 @@ impl Overlaid<'_> {
             .filter(|(it, _)| *it != OpKind::Read)
             .count();
         let percentile = |stat: Stat| match kind {
-            OpKind::Read => self.text(source, Metric::Read(stat)),
-            _ if kinds_of_writes == 1 => self.text(source, Metric::Write(stat)),
+            OpKind::Read => self.text(source, MetricKey::read_latency(stat)),
+            _ if kinds_of_writes == 1 => self.text(source, MetricKey::write_latency(stat)),
             _ => None,
         };
         let text = match [Stat::P50, Stat::P99].map(percentile) {
@@ -203,8 +203,8 @@ impl Overlaid<'_> {
 }
 
 /// Distributions cover all times, even if the table has those of a fault.
-fn whole_run(metric: Metric) -> Selection {
-    Selection::new(metric).in_period(Period::WholeRun)
+fn whole_run(metric: MetricKey) -> MetricSelector {
+    MetricSelector::new(metric).in_period(Period::WholeRun)
 }
 
 fn subtitle(source: &Source, what: &str, all: &[Overlaid]) -> String {
@@ -242,7 +242,7 @@ fn plot(x: Domain, y: Quantity, all: Vec<(LegendEntry, Vec<Sample>)>) -> Option<
 
 /// For a single case; `None` if one cause explains nearly all stale reads.
 pub(super) fn causes(source: &Source) -> Option<Chart> {
-    let curves = source.curves_behind(0, Metric::StaleRate)?;
+    let curves = source.curves_behind(0, MetricKey::STALE_RATE)?;
     let causes = curves.causes.iter().filter(|point| point.count > 0);
     let causes = causes
         .sorted_by_key(|point| Reverse(point.count))

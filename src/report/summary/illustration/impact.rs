@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::{CaseResults, MetricValue, are_different};
 use edgelag_model::case::{
-    Incident, IncidentKind, LocationFilter, Metric, Namespace, Period, Selection, Stat, Timing,
+    Incident, IncidentKind, LocationFilter, MetricKey, MetricSelector, Namespace, Period, Stat,
+    Timing,
 };
 use edgelag_model::faults::FaultKind;
 use edgelag_scenario::text::escape;
@@ -27,13 +28,16 @@ const MAX_NAMESPACES: usize = 4;
 /// A group names up to this many locations, and counts the others.
 const MAX_NAMED: usize = 6;
 
-const HARMS: [Metric; 3] = [
-    Metric::ReadErrorRate,
-    Metric::WriteErrorRate,
-    Metric::StaleRate,
+const HARMS: [MetricKey; 3] = [
+    MetricKey::READ_ERROR_RATE,
+    MetricKey::WRITE_ERROR_RATE,
+    MetricKey::STALE_RATE,
 ];
 
-const LATENCIES: [Metric; 2] = [Metric::Read(Stat::Mean), Metric::Write(Stat::Mean)];
+const LATENCIES: [MetricKey; 2] = [
+    MetricKey::read_latency(Stat::Mean),
+    MetricKey::write_latency(Stat::Mean),
+];
 
 /// The time during one fault.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -224,7 +228,7 @@ fn groups(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
 fn most_affected<'a>(
     exposures: &[Exposure],
     locations: &IndexSet<&'a str>,
-    metrics: &[Metric],
+    metrics: &[MetricKey],
 ) -> Option<Vec<&'a str>> {
     /// As a share of the highest harm.
     const MIN_GAP: f64 = 0.2;
@@ -255,8 +259,8 @@ impl Exposure<'_> {
             .map(|&at| case.locations[at].name.as_str())
     }
 
-    fn selection(&self, metric: Metric, period: Period) -> Selection {
-        Selection::new(metric)
+    fn selection(&self, metric: MetricKey, period: Period) -> MetricSelector {
+        MetricSelector::new(metric)
             .in_namespace(&self.namespace.name)
             .in_period(period)
     }
@@ -266,7 +270,12 @@ impl Exposure<'_> {
     }
 
     /// The value of some locations together.
-    fn value(&self, metric: Metric, locations: &[String], period: Period) -> Option<MetricValue> {
+    fn value(
+        &self,
+        metric: MetricKey,
+        locations: &[String],
+        period: Period,
+    ) -> Option<MetricValue> {
         let overall = self.selection(metric, period);
         if LATENCIES.contains(&metric) {
             return self.results.mean_latency_at(&overall, locations);
@@ -277,7 +286,7 @@ impl Exposure<'_> {
 
     /// That of reads or of writes, whichever is higher; `None` if neither was measured.
     fn error_rate(&self) -> Option<f64> {
-        let both = [Metric::ReadErrorRate, Metric::WriteErrorRate].into_iter();
+        let both = [MetricKey::READ_ERROR_RATE, MetricKey::WRITE_ERROR_RATE].into_iter();
         both.filter_map(|it| {
             self.results
                 .metrics()
@@ -314,7 +323,7 @@ impl Exposure<'_> {
     }
 
     /// `None` unless the metric is higher during the fault than before it.
-    fn rise(&self, metric: Metric, location: &str) -> Option<Rise> {
+    fn rise(&self, metric: MetricKey, location: &str) -> Option<Rise> {
         let here = [location.to_owned()];
         let during = self.value(metric, &here, self.during())?;
         let is_latency = LATENCIES.contains(&metric);
@@ -330,7 +339,7 @@ impl Exposure<'_> {
                 is_clear: are_different(metric, &before, &during),
             },
             // Without a time before the fault, only errors can be blamed on it.
-            None if is_latency || metric == Metric::StaleRate => return None,
+            None if is_latency || metric == MetricKey::STALE_RATE => return None,
             None => Rise {
                 amount: during.value(),
                 is_clear: during.value() >= metric.floor(),
@@ -352,7 +361,7 @@ impl Exposure<'_> {
         }
     }
 
-    fn latency(&self, source: &Source, metric: Metric, locations: &[String]) -> Option<String> {
+    fn latency(&self, source: &Source, metric: MetricKey, locations: &[String]) -> Option<String> {
         let before = self.value(metric, locations, Period::Before);
         let during = self.value(metric, locations, self.during())?;
         let both = before.iter().chain([&during]);

@@ -5,7 +5,7 @@ use itertools::Itertools;
 
 use edgelag_base::geography::great_circle_km;
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx};
-use edgelag_model::case::{Case, LocationFilter, Metric, Namespace, Selection};
+use edgelag_model::case::{Case, LocationFilter, MetricKey, MetricSelector, Namespace};
 use edgelag_model::faults::{Fault, FaultEffect, FaultKind, Schedule};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology::{enclosing_location, without_covered_nodes};
@@ -111,11 +111,14 @@ pub(super) fn with_results(source: &Source) -> Chart {
 }
 
 /// A threshold on locations or a harm, or else read latency, which depends the most on geography.
-fn mapped_metric(source: &Source, case: usize) -> Option<Selection> {
+fn mapped_metric(source: &Source, case: usize) -> Option<MetricSelector> {
     let notable = source.sheet.series.iter().filter(|it| {
         let is_by_location =
             it.selection.locations == LocationFilter::Each || it.metric().is_of_sites();
-        let is_error_rate = matches!(it.metric(), Metric::ReadErrorRate | Metric::WriteErrorRate);
+        let is_error_rate = matches!(
+            it.metric(),
+            MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE
+        );
         (is_by_location && it.role != Role::Default)
             || (is_error_rate && it.cells[case].harm().is_some())
     });
@@ -123,7 +126,7 @@ fn mapped_metric(source: &Source, case: usize) -> Option<Selection> {
     let metrics = source.results(case).metrics();
     notable
         .map(|it| it.selection.clone())
-        .chain([Metric::READ_P99, Metric::WRITE_P99].map(Selection::new))
+        .chain([MetricKey::READ_P99, MetricKey::WRITE_P99].map(MetricSelector::new))
         .find(|it| !metrics.by_location(it.clone()).is_empty())
 }
 
@@ -412,7 +415,7 @@ impl MapBuilder {
         }
     }
 
-    fn add_values(&mut self, source: &Source, case: usize, selection: &Selection) {
+    fn add_values(&mut self, source: &Source, case: usize, selection: &MetricSelector) {
         let metric = selection.metric;
         let values = source.by_location(case, selection);
         let case = source.case(case);

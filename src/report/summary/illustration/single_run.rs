@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_experiment::Scope;
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Measure, Metric, MetricName};
+use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
 
 use super::source::Source;
@@ -23,13 +23,13 @@ use crate::text::numbers::{limit, percent};
 const MAX_TILES: usize = 6;
 const MAX_REQUEST_PATHS: usize = 4;
 
-const BY_LOCATION: [Metric; 6] = [
-    Metric::StaleRate,
-    Metric::READ_P50,
-    Metric::READ_P99,
-    Metric::WRITE_P99,
-    Metric::ReadErrorRate,
-    Metric::WriteErrorRate,
+const BY_LOCATION: [MetricKey; 6] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::READ_ERROR_RATE,
+    MetricKey::WRITE_ERROR_RATE,
 ];
 
 /// One of the main metrics.
@@ -111,7 +111,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
         Some(
             results
                 .summary
-                .get(&scope, Measure::rate(OpKind::Read, metric))?
+                .get(&scope, MetricKey::rate(OpKind::Read, metric))?
                 .estimate,
         )
     };
@@ -122,8 +122,8 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     };
 
     // Caches count only the reads that succeed, while the origin counts all requests.
-    let has_errors =
-        estimate(MetricName::ErrorRate).is_some_and(|it| it.value >= Metric::ReadErrorRate.floor());
+    let has_errors = estimate(MetricName::ErrorRate)
+        .is_some_and(|it| it.value >= MetricKey::READ_ERROR_RATE.floor());
     let read = if has_errors {
         "successful read"
     } else {

@@ -3,7 +3,9 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{CaseResults, Curves, MetricValue};
-use edgelag_model::case::{Better, Case, LocationFilter, Metric, Selection, Threshold, Unit};
+use edgelag_model::case::{
+    Better, Case, LocationFilter, MetricKey, MetricSelector, Threshold, Unit,
+};
 use edgelag_scenario::text::escape;
 
 use crate::charts::values::{Limit, Value, bounds, for_drawing};
@@ -85,7 +87,11 @@ impl<'a> Source<'a> {
     }
 
     /// The value of a case, as the table has it if it has the metric.
-    pub(super) fn get(&self, case: usize, selection: impl Into<Selection>) -> Option<MetricValue> {
+    pub(super) fn get(
+        &self,
+        case: usize,
+        selection: impl Into<MetricSelector>,
+    ) -> Option<MetricValue> {
         let selection = selection.into();
         match self.sheet.find(&selection) {
             Some(series) => series.cells[case].value.clone().ok(),
@@ -106,7 +112,7 @@ impl<'a> Source<'a> {
     pub(super) fn curves_behind(
         &self,
         case: usize,
-        selection: impl Into<Selection>,
+        selection: impl Into<MetricSelector>,
     ) -> Option<&'a Curves> {
         let selection = selection.into();
         let alternatives = self.run.candidate(case).cases.iter();
@@ -120,7 +126,7 @@ impl<'a> Source<'a> {
 
     /// The value at each location, the worst first. Of the alternatives of an `any_of`, the worst
     /// one counts.
-    pub(super) fn by_location(&self, case: usize, selection: &Selection) -> Vec<MetricValue> {
+    pub(super) fn by_location(&self, case: usize, selection: &MetricSelector) -> Vec<MetricValue> {
         let alternatives = self.run.candidate(case).cases.iter();
         let mut values = alternatives
             .flat_map(|it| it.metrics().by_location(selection))
@@ -136,7 +142,7 @@ impl<'a> Source<'a> {
     }
 
     /// A value as the table has it.
-    pub(super) fn value(&self, metric: Metric, value: &MetricValue) -> Value {
+    pub(super) fn value(&self, metric: MetricKey, value: &MetricValue) -> Value {
         let number = value.value();
         let interval = self.run.interval_text(metric, value);
         Value {
@@ -157,13 +163,13 @@ impl<'a> Source<'a> {
         Some(self.value(series.metric(), series.cells[case].value.as_ref().ok()?))
     }
 
-    pub(super) fn title(&self, selection: &Selection) -> String {
+    pub(super) fn title(&self, selection: &MetricSelector) -> String {
         capitalized(&self.run.title(selection, None))
     }
 
     /// The name of a metric whose values are those of single locations. Some of these cover the
     /// whole run even if the table has the values during a fault.
-    pub(super) fn title_by_location(&self, selection: &Selection) -> String {
+    pub(super) fn title_by_location(&self, selection: &MetricSelector) -> String {
         let run = self.run;
         let title =
             self.label_across_namespaces(&selection.clone().at_locations(LocationFilter::Together));
@@ -175,7 +181,7 @@ impl<'a> Source<'a> {
     }
 
     /// The name of a metric, which says so if its values are those of the worst namespace.
-    pub(super) fn label_across_namespaces(&self, selection: &Selection) -> String {
+    pub(super) fn label_across_namespaces(&self, selection: &MetricSelector) -> String {
         let metric = selection.metric;
         let is_of_worst = selection.namespace.is_none()
             && !(metric.is_of_sites() || metric.is_additive())
@@ -196,7 +202,7 @@ impl<'a> Source<'a> {
     }
 
     /// The title with the unit that the ticks of an axis lack.
-    pub(super) fn axis_title(&self, selection: &Selection) -> String {
+    pub(super) fn axis_title(&self, selection: &MetricSelector) -> String {
         let unit = match selection.metric.unit() {
             Unit::Dollars => " (USD)",
             Unit::PerSecond => " (per second)",
@@ -208,7 +214,7 @@ impl<'a> Source<'a> {
     }
 
     /// The threshold on a metric; of several, the one that the most cases fail.
-    pub(super) fn limit(&self, selection: &Selection) -> Option<Limit> {
+    pub(super) fn limit(&self, selection: &MetricSelector) -> Option<Limit> {
         let failures = |threshold: &&Threshold| {
             let values = self.values(selection);
             values
@@ -228,7 +234,7 @@ impl<'a> Source<'a> {
         })
     }
 
-    pub(super) fn values(&self, selection: &Selection) -> impl Iterator<Item = MetricValue> {
+    pub(super) fn values(&self, selection: &MetricSelector) -> impl Iterator<Item = MetricValue> {
         let cases = 0..self.run.decision.candidates.len();
         cases.filter_map(move |case| self.get(case, selection))
     }

@@ -5,7 +5,7 @@ use std::ops::Add;
 use itertools::Itertools;
 
 use edgelag_experiment::{TimelineMetric, TimelinePoint};
-use edgelag_model::case::{Case, Metric, Period, Timing};
+use edgelag_model::case::{Case, MetricKey, Period, Timing};
 
 use super::source::Source;
 use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
@@ -22,20 +22,20 @@ pub(super) const LOAD: &str = "load";
 const NOTABLE_CHANGE: f64 = 1.5;
 
 /// A metric, and its name in timelines.
-type Tracked = (Metric, TimelineMetric);
+type Tracked = (MetricKey, TimelineMetric);
 
 /// The lines of the first timeline; later ones are drawn on top.
 const SHARES: [Tracked; 3] = [
-    (Metric::StaleRate, TimelineMetric::StaleRate),
-    (Metric::WriteErrorRate, TimelineMetric::WriteErrorRate),
-    (Metric::ReadErrorRate, TimelineMetric::ReadErrorRate),
+    (MetricKey::STALE_RATE, TimelineMetric::StaleRate),
+    (MetricKey::WRITE_ERROR_RATE, TimelineMetric::WriteErrorRate),
+    (MetricKey::READ_ERROR_RATE, TimelineMetric::ReadErrorRate),
 ];
 
 /// What the second timeline may show, the most telling first.
 const LOADS: [Tracked; 3] = [
-    (Metric::Utilization, TimelineMetric::Utilization),
-    (Metric::OriginRequests, TimelineMetric::OriginRequests),
-    (Metric::READ_P99, TimelineMetric::ReadLatencyP99),
+    (MetricKey::PEAK_UTILIZATION, TimelineMetric::Utilization),
+    (MetricKey::ORIGIN_REQUESTS, TimelineMetric::OriginRequests),
+    (MetricKey::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
 
 /// Errors and stale reads if there are any, and the load if it changes. For a peak, the load comes
@@ -60,7 +60,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         .filter(|&it| in_any_case(it, |_, highest| highest > 0.0))
         .collect_vec();
     if source.run.incidents.have_peaks()
-        || shares.iter().all(|&(it, _)| it == Metric::StaleRate)
+        || shares.iter().all(|&(it, _)| it == MetricKey::STALE_RATE)
         || source.run.is_single()
     {
         let changes = |lowest, highest| highest > NOTABLE_CHANGE * lowest;
@@ -81,15 +81,15 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
 /// `metrics` must not be empty, and must have one unit.
 fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> Chart {
     let subjects = metrics.iter().rev().map(|&(metric, _)| match metric {
-        Metric::ReadErrorRate | Metric::WriteErrorRate => "errors".to_owned(),
-        Metric::Utilization => "utilization of the busiest servers".to_owned(),
-        Metric::OriginRequests => "origin requests per second".to_owned(),
+        MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE => "errors".to_owned(),
+        MetricKey::PEAK_UTILIZATION => "utilization of the busiest servers".to_owned(),
+        MetricKey::ORIGIN_REQUESTS => "origin requests per second".to_owned(),
         _ => metric.label(),
     });
     let series = metrics.iter().map(|&(metric, _)| LegendEntry {
         text: source.label_across_namespaces(&metric.into()),
         // The two error rates would have the same color.
-        tone: Some(if metric == Metric::WriteErrorRate {
+        tone: Some(if metric == MetricKey::WRITE_ERROR_RATE {
             Tone::Neutral
         } else {
             Tone::new(metric)

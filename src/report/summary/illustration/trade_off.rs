@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{Status, has_gap};
-use edgelag_model::case::{Metric, Selection};
+use edgelag_model::case::{MetricKey, MetricSelector};
 
 use super::comparison::telling_metrics;
 use super::source::Source;
@@ -20,12 +20,12 @@ const MIN_CASES: usize = 3;
 
 /// The median comes before p99, which is the latency of a miss and would make every cache look
 /// slow.
-const USUAL_METRICS: [Metric; 5] = [
-    Metric::StaleRate,
-    Metric::READ_P50,
-    Metric::READ_P99,
-    Metric::WRITE_P99,
-    Metric::Cost,
+const USUAL_METRICS: [MetricKey; 5] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P50,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
+    MetricKey::MONTHLY_COST,
 ];
 
 /// `None` for settings and placements, and unless two metrics differ.
@@ -61,8 +61,8 @@ pub(super) fn chart(source: &Source) -> Option<Chart> {
 }
 
 /// The first two that differ, among those that the scenario asks about and then the usual ones.
-fn metrics(source: &Source) -> Option<(Selection, Selection)> {
-    let differs = |selection: &Selection| {
+fn metrics(source: &Source) -> Option<(MetricSelector, MetricSelector)> {
+    let differs = |selection: &MetricSelector| {
         let numbers = source.values(selection).map(|it| it.value()).collect_vec();
         let (lowest, highest) = numbers
             .iter()
@@ -77,14 +77,14 @@ fn metrics(source: &Source) -> Option<(Selection, Selection)> {
     let asked = telling.filter(|it| !matches!(it.role, Role::Default | Role::Harm));
     let all = asked
         .map(|it| it.selection.clone())
-        .chain(USUAL_METRICS.map(Selection::new));
+        .chain(USUAL_METRICS.map(MetricSelector::new));
 
     all.filter(differs)
         .unique_by(|it| it.metric.label_without_stat())
         .next_tuple()
 }
 
-fn dimension(source: &Source, selection: &Selection) -> Dimension {
+fn dimension(source: &Source, selection: &MetricSelector) -> Dimension {
     Dimension {
         name: source.axis_title(selection),
         quantity: Quantity::new(selection.metric.unit()),
@@ -92,7 +92,7 @@ fn dimension(source: &Source, selection: &Selection) -> Dimension {
     }
 }
 
-fn dot(source: &Source, case: usize, [x, y]: [&Selection; 2]) -> Option<NamedDot> {
+fn dot(source: &Source, case: usize, [x, y]: [&MetricSelector; 2]) -> Option<NamedDot> {
     let mut name = source.run.names.name(case);
     let status = source.run.candidate(case).assessment.status();
     if status != Status::Pass {

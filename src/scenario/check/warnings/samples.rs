@@ -1,7 +1,7 @@
 //! Warnings about what the sample of a case shows only roughly.
 
 use edgelag_base::{NamespaceIx, Time};
-use edgelag_model::case::{Case, Metric, Namespace};
+use edgelag_model::case::{Case, MetricName, Namespace};
 
 use super::Warning;
 
@@ -58,5 +58,5 @@ fn asks_for_usual_staleness(case: &Case) -> bool {
     let of_objective = case.objective.iter().map(|it| it.selection.metric);
     of_thresholds
         .chain(of_objective)
-        .any(|metric| matches!(metric, Metric::Staleness(_)) && !metric.is_maximum())
+        .any(|metric| metric.name == MetricName::Staleness && !metric.is_maximum())
 }

@@ -1,7 +1,8 @@
 //! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
-    Case, EACH_LOCATION, LocationFilter, Metric, MetricName, Period, Selection, Stage, UnknownPhase,
+    Case, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Stage,
+    UnknownPhase,
 };
 use edgelag_model::topology::find_location;
 
@@ -86,16 +87,16 @@ impl<'t> ThresholdLabels<'t> {
     /// Narrows a metric to what the labels select. `name` is what the threshold calls the metric.
     pub(super) fn select(
         &self,
-        metric: Metric,
+        metric: MetricKey,
         name: &str,
         context: &ThresholdContext,
-    ) -> Result<Selection, ThresholdError> {
-        let mut selection = Selection::new(metric);
+    ) -> Result<MetricSelector, ThresholdError> {
+        let mut selection = MetricSelector::new(metric);
 
         if let Some(label) = &self.namespace
             && label.value != STAR
         {
-            if metric.main_measure().metric == MetricName::Egress {
+            if metric.name == MetricName::Egress {
                 return Err(needless_label_error(label, name, "all namespaces combined"));
             }
             if metric.is_of_flows() {
@@ -118,7 +119,7 @@ impl<'t> ThresholdLabels<'t> {
 
         if let Some(label) = &self.location {
             selection.locations = find_cities(label, context)?;
-            if metric.main_measure().definition().at_locations.is_empty() {
+            if metric.definition().at_locations.is_empty() {
                 return Err(needless_label_error(label, name, "all locations combined"));
             }
         }
@@ -165,14 +166,14 @@ fn check_has_steps(
 /// Checks that the summary has the metric for the time of an incident.
 fn check_has_phases(
     during: &LabelMatcher,
-    metric: Metric,
+    metric: MetricKey,
     name: &str,
 ) -> Result<(), ThresholdError> {
     if metric.has_phases() {
         return Ok(());
     }
 
-    let stats = metric.main_measure().definition().in_phases;
+    let stats = metric.definition().in_phases;
     let error = needless_label_error(during, name, "the whole run");
     if stats.is_empty() {
         return Err(error);
@@ -185,7 +186,7 @@ fn check_has_phases(
 /// the whole run instead, without being asked, would dilute the incident.
 fn check_location_has_period(
     location: &LabelMatcher,
-    selection: &Selection,
+    selection: &MetricSelector,
     context: &ThresholdContext,
 ) -> Result<(), ThresholdError> {
     let is_during_incident = match selection.period {

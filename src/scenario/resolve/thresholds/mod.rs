@@ -12,7 +12,7 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::{Case, Objective, Selection, Threshold};
+use edgelag_model::case::{Case, MetricSelector, Objective, Threshold};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
@@ -136,14 +136,17 @@ fn resolve_objective(
     }))
 }
 
-fn parse_objective(text: &str, context: &ThresholdContext) -> Result<Selection, ThresholdError> {
+fn parse_objective(
+    text: &str,
+    context: &ThresholdContext,
+) -> Result<MetricSelector, ThresholdError> {
     let subject = parse_whole_subject(text, context)?;
 
     let [selection] = subject.selections.as_slice() else {
         let names: Vec<String> = subject
             .selections
             .iter()
-            .map(|selection| format!("`{}`", selection.metric.name()))
+            .map(|selection| format!("`{}`", selection.metric.to_string()))
             .collect();
         let message = format!("`{}` matches more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));

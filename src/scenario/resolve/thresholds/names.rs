@@ -1,6 +1,6 @@
 //! Suggests the right name for a wrong one in a threshold.
 
-use edgelag_model::case::{METRICS, Measure, Metric, MetricDefinition, OpLabel, Stat};
+use edgelag_model::case::{METRICS, MetricDefinition, MetricKey, OpLabel, Stat};
 
 use crate::resolve::thresholds::labels::ThresholdContext;
 use crate::resolve::thresholds::syntax::{Lexeme, ThresholdError};
@@ -80,7 +80,7 @@ fn probable_name(unknown: &str) -> Option<String> {
         return Some(format!("{op}.{name}"));
     }
     if let Some(metric) = metric_with_label(&unknown.replace('_', " ")) {
-        return Some(metric.name());
+        return Some(metric.to_string());
     }
     for metric in METRICS {
         let is_cause = |stat: &Stat| stat.is_cause() && stat.name() == unknown;
@@ -134,7 +134,7 @@ pub(super) fn label_error(text: &str, context: &ThresholdContext) -> Option<Thre
 
     let spaced = words.join(" ").to_lowercase().replace('_', " ");
     let name = match metric_with_label(&spaced) {
-        Some(metric) => metric.name(),
+        Some(metric) => metric.to_string(),
         // A valid name before the error, as in `stale 1%`, needs no translation.
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => probable_name(&spaced.replace(' ', "_"))?,
@@ -150,22 +150,22 @@ pub(crate) fn is_metric(word: &str) -> bool {
 }
 
 /// The metric that tables show under this label, which is in lower case and has no underscores.
-fn metric_with_label(label: &str) -> Option<Metric> {
-    let has_label = |metric: Metric| metric.label().replace('-', " ") == label.replace('-', " ");
-    if let Some(metric) = Metric::all().find(|&metric| has_label(metric)) {
+fn metric_with_label(label: &str) -> Option<MetricKey> {
+    let has_label = |metric: MetricKey| metric.label().replace('-', " ") == label.replace('-', " ");
+    if let Some(metric) = MetricKey::all().find(|&metric| has_label(metric)) {
         return Some(metric);
     }
 
     for metric in METRICS {
         for &op in metric.ops {
             for &stat in metric.stats {
-                let measure = Measure {
+                let measure = MetricKey {
                     op,
-                    metric: metric.id,
+                    name: metric.id,
                     stat,
                 };
-                if has_label(Metric::Other(measure)) {
-                    return Some(Metric::from_measure(measure));
+                if has_label(measure) {
+                    return Some(measure);
                 }
             }
         }

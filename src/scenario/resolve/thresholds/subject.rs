@@ -4,7 +4,7 @@
 //! the metric is required, and `latency` can be left out after an operation: `read.p99`.
 
 use edgelag_model::case::{
-    Measure, Metric, MetricDefinition, MetricName, OpLabel, Selection, Stat, Unit, WRITE_KINDS,
+    MetricDefinition, MetricKey, MetricName, MetricSelector, OpLabel, Stat, Unit, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
 
@@ -18,7 +18,7 @@ pub(super) struct ThresholdSubject {
     /// The name of the metric as written.
     pub(super) name: String,
     /// At least one. All have the same unit.
-    pub(super) selections: Vec<Selection>,
+    pub(super) selections: Vec<MetricSelector>,
 }
 
 impl ThresholdSubject {
@@ -96,7 +96,7 @@ pub(super) fn parse_subject(
 }
 
 impl SubjectText<'_> {
-    fn metrics(&self, context: &ThresholdContext) -> Result<Vec<Metric>, ThresholdError> {
+    fn metrics(&self, context: &ThresholdContext) -> Result<Vec<MetricKey>, ThresholdError> {
         let metric = self.metric.id;
         let stat = self.find_stat()?;
 
@@ -108,7 +108,7 @@ impl SubjectText<'_> {
             (None, MetricName::StaleRate) => vec![OpLabel::READ],
             (None, _) => vec![OpLabel::All],
         };
-        let for_op = |op| Metric::from_measure(Measure { op, metric, stat });
+        let for_op = |op| MetricKey::for_group(op, metric, stat);
         Ok(ops.into_iter().map(for_op).collect())
     }
 
@@ -210,9 +210,9 @@ fn is_only_kind_of_write(op: OpLabel, context: &ThresholdContext) -> bool {
 
 /// Removes the metrics about operations that the case does not have, unless none would remain:
 /// `error_rate` is no threshold for writes if nobody writes.
-fn keep_performed(metrics: &mut Vec<Metric>, context: &ThresholdContext) {
-    let is_performed = |metric: &Metric| {
-        metric.measures().iter().any(|measure| match measure.op {
+fn keep_performed(metrics: &mut Vec<MetricKey>, context: &ThresholdContext) {
+    let is_performed = |metric: &MetricKey| {
+        metric.row_keys().iter().any(|measure| match measure.op {
             OpLabel::Op(kind) => performs(context, kind),
             _ => true,
         })

@@ -1,7 +1,7 @@
 //! What the names in thresholds stand for.
 
 use edgelag_model::case::{
-    LocationFilter, METRICS, Measure, Metric, MetricName, Operator, Stat, Threshold,
+    LocationFilter, METRICS, MetricKey, MetricName, Operator, Stat, Threshold,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, Setting};
@@ -15,7 +15,7 @@ fn thresholds(threshold: &str, text: &str) -> Vec<Threshold> {
         .thresholds
 }
 
-fn metrics(threshold: &str, text: &str) -> Vec<Metric> {
+fn metrics(threshold: &str, text: &str) -> Vec<MetricKey> {
     let thresholds = thresholds(threshold, text);
     thresholds
         .iter()
@@ -38,13 +38,13 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
 #[test]
 fn each_metric_is_found_by_its_name_and_by_its_label() {
     let percentiles = [
-        Metric::Staleness(Stat::P99),
-        Metric::Read(Stat::P99_9),
-        Metric::Write(Stat::Mean),
+        MetricKey::staleness(Stat::P99),
+        MetricKey::read_latency(Stat::P99_9),
+        MetricKey::write_latency(Stat::Mean),
     ];
 
-    for metric in Metric::all().chain(percentiles) {
-        let name = metric.name();
+    for metric in MetricKey::all().chain(percentiles) {
+        let name = metric.to_string();
         assert_eq!(metrics(&format!("{name} == 0"), EXACT), [metric]);
 
         if metric.label() != name {
@@ -64,7 +64,7 @@ fn each_row_of_the_summary_can_be_required() {
                 let threshold = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, definition.name);
                 let [metric] = metrics(&threshold, EXACT).try_into().unwrap();
                 assert_eq!(
-                    metrics(&format!("{} == 0", metric.name()), EXACT),
+                    metrics(&format!("{} == 0", metric.to_string()), EXACT),
                     [metric],
                     "{threshold}"
                 );
@@ -91,20 +91,23 @@ fn other_words_for_how_long_lead_to_staleness() {
 #[test]
 fn a_name_selects_its_operations_and_statistic() {
     for (threshold, expected) in [
-        ("stale_rate < 1%", &[Metric::StaleRate][..]),
-        ("hit_ratio > 1%", &[Metric::HitRatio]),
-        ("utilization < 80%", &[Metric::Utilization]),
-        ("cost{op=*}.per_month < 5 USD", &[Metric::Cost]),
-        ("latency{op=write}.p99 < 1s", &[Metric::WRITE_P99]),
-        ("read.latency.p99 < 1s", &[Metric::READ_P99]),
-        ("write.error_rate < 1%", &[Metric::WriteErrorRate]),
-        ("staleness < 1s", &[Metric::MAX_STALENESS]),
-        ("latency.p50 < 1s", &[Metric::READ_P50, Metric::WRITE_P50]),
+        ("stale_rate < 1%", &[MetricKey::STALE_RATE][..]),
+        ("hit_ratio > 1%", &[MetricKey::HIT_RATIO]),
+        ("utilization < 80%", &[MetricKey::PEAK_UTILIZATION]),
+        ("cost{op=*}.per_month < 5 USD", &[MetricKey::MONTHLY_COST]),
+        ("latency{op=write}.p99 < 1s", &[MetricKey::WRITE_P99]),
+        ("read.latency.p99 < 1s", &[MetricKey::READ_P99]),
+        ("write.error_rate < 1%", &[MetricKey::WRITE_ERROR_RATE]),
+        ("staleness < 1s", &[MetricKey::MAX_STALENESS]),
+        (
+            "latency.p50 < 1s",
+            &[MetricKey::READ_P50, MetricKey::WRITE_P50],
+        ),
         (
             "error_rate < 1%",
-            &[Metric::ReadErrorRate, Metric::WriteErrorRate],
+            &[MetricKey::READ_ERROR_RATE, MetricKey::WRITE_ERROR_RATE],
         ),
-        ("error_rate{op=write} < 1%", &[Metric::WriteErrorRate]),
+        ("error_rate{op=write} < 1%", &[MetricKey::WRITE_ERROR_RATE]),
     ] {
         assert_eq!(metrics(threshold, EXACT), expected, "{threshold}");
     }
@@ -112,7 +115,7 @@ fn a_name_selects_its_operations_and_statistic() {
     let only_reads = EXACT.replace("read = 0.9, write = 0.1", "read = 1");
     assert_eq!(
         metrics("error_rate < 1%", &only_reads),
-        [Metric::ReadErrorRate]
+        [MetricKey::READ_ERROR_RATE]
     );
 }
 
@@ -120,12 +123,12 @@ fn a_name_selects_its_operations_and_statistic() {
 #[test]
 fn one_of_several_kinds_of_writes_keeps_its_own_threshold() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
-    let of_updates = Measure::rate(OpKind::Update, MetricName::ErrorRate);
+    let of_updates = MetricKey::rate(OpKind::Update, MetricName::ErrorRate);
 
     let [threshold] = thresholds("error_rate{op=update} < 1%", &mixed)
         .try_into()
         .unwrap();
-    assert_eq!(threshold.selection.metric, Metric::Other(of_updates));
+    assert_eq!(threshold.selection.metric, of_updates);
     assert_eq!(threshold.operator, Operator::Less);
     assert_eq!(threshold.limit, 0.01);
 }
@@ -147,9 +150,9 @@ fn a_complement_is_translated_with_its_limit() {
 /// operation if there is one.
 #[test]
 fn thresholds_and_files_use_the_same_names() {
-    for metric in Metric::all() {
-        let name = metric.name();
-        let id = metric.main_measure().metric;
+    for metric in MetricKey::all() {
+        let name = metric.to_string();
+        let id = metric.name;
         let is_short_for_latency = id == MetricName::Latency;
         let has_metric = name.split('.').any(|word| word == id.name());
         assert!(has_metric || is_short_for_latency, "{name}");
@@ -186,7 +189,7 @@ fn labels_stand_before_or_after_the_statistic() {
         r#"read.p99{location="SIN"} < 1s"#,
     ] {
         let selection = thresholds(threshold, EXACT).remove(0).selection;
-        assert_eq!(selection.metric, Metric::READ_P99);
+        assert_eq!(selection.metric, MetricKey::READ_P99);
         assert_eq!(selection.locations, LocationFilter::One("SIN".to_owned()));
     }
 }
@@ -210,7 +213,7 @@ fn options_add_thresholds_and_replace_the_objective() {
     let scenario = load_with(&text, Setting::minimize("stale_rate")).unwrap();
     let objective = scenario.cases[0].objective.as_ref().unwrap();
     assert!(objective.minimize);
-    assert_eq!(objective.selection.metric, Metric::StaleRate);
+    assert_eq!(objective.selection.metric, MetricKey::STALE_RATE);
 
     // The marker is below the name, although the threshold has quotes.
     let wrong = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);

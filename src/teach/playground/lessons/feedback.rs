@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_report::charts::NamedValue;
 use edgelag_report::{Chart, amount};
 
@@ -142,10 +142,10 @@ fn consequence(lesson: &Lesson, number: f64) -> Option<String> {
 
     let mut rows = results.summary().rows();
     let row = rows.find(|row| row.is_overall() && lesson.result.measures(row.measure()))?;
-    let metric = Metric::all().find(|metric| metric.main_measure() == row.measure())?;
+    let metric = MetricKey::all().find(|metric| metric.row_keys()[0] == row.measure())?;
     Some(format!(
         "{} with {}: {}.",
-        lesson.thresholds.get(&metric.name())?,
+        lesson.thresholds.get(&metric.to_string())?,
         unit.write(number),
         amount(metric, row.estimate.value)
     ))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::Measure;
+use edgelag_model::case::MetricKey;
 
 /// A lesson. Its texts consist of paragraphs, separated by empty lines.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
@@ -122,7 +122,7 @@ impl LessonResult {
     }
 
     /// Whether its row has this operation, metric and statistic.
-    pub fn measures(&self, measure: Measure) -> bool {
+    pub fn measures(&self, measure: MetricKey) -> bool {
         self.row == measure.names()
     }
 }

@@ -175,7 +175,7 @@ impl ThresholdLine {
     fn new(lesson: &Lesson, check: &Check) -> ThresholdLine {
         let threshold = &check.threshold;
         let metric = threshold.selection.metric;
-        let label = lesson.thresholds.get(&metric.name()).cloned();
+        let label = lesson.thresholds.get(&metric.to_string()).cloned();
         let mut line = ThresholdLine {
             label: label.unwrap_or_else(|| metric.label()),
             value: "unknown".to_owned(),
@@ -194,7 +194,7 @@ impl ThresholdLine {
         }
 
         // A threshold for the lesson's own metric must not show it in a second form.
-        if lesson.result.measures(metric.main_measure()) {
+        if lesson.result.measures(metric) {
             let estimate = &value.estimate;
             match (lesson.result.reading, estimate.interval) {
                 (Reading::UpperBound, Some((_, high))) => line.value = amount(metric, high),

@@ -1,6 +1,6 @@
 //! The sequence diagram of two quorum reads, of which the second returns the older value.
 
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_report::amount;
 use edgelag_report::charts::story::{Lane, Period, Step, Story};
 use edgelag_report::charts::{Chart, Plot, Tone};
@@ -46,7 +46,7 @@ pub(super) fn chart(recording: &Recording) -> Option<Chart> {
         subtitle: "Each read returns the newest response that it gets.".to_owned(),
         plot: Plot::Story(Story {
             length,
-            length_text: amount(Metric::WRITE_P50, length),
+            length_text: amount(MetricKey::WRITE_P50, length),
             lanes,
             steps,
         }),

@@ -3,13 +3,17 @@
 //! deviations of the binomial distribution below 95%.
 
 use edgelag_experiment::{self as experiment, CaseMetrics};
-use edgelag_model::case::{Case, Metric};
+use edgelag_model::case::{Case, MetricKey};
 use edgelag_sim::Execution;
 use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{self, load_with};
 
 const RUNS: u32 = 500;
-const METRICS: [Metric; 3] = [Metric::StaleRate, Metric::READ_P99, Metric::OriginRequests];
+const METRICS: [MetricKey; 3] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P99,
+    MetricKey::ORIGIN_REQUESTS,
+];
 
 fn metrics_of(case: &Case) -> [Estimate; 3] {
     let cases = std::slice::from_ref(case);

@@ -4,7 +4,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
-use edgelag_model::case::Metric;
+use edgelag_model::case::MetricKey;
 use edgelag_test_support::assessed::{assess, assess_all, check, check_of, value_of};
 use edgelag_test_support::fixtures::thresholds::{EXACT, requiring, with_cache};
 use edgelag_test_support::scenario_text::SMALL;
@@ -116,7 +116,7 @@ fn what_cannot_fail_needs_no_samples() {
 
     let with_timeout = EXACT.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
     let assessment = assess(&["error_rate < 0.1%"], &with_timeout);
-    let check = check_of(&assessment, Metric::WriteErrorRate);
+    let check = check_of(&assessment, MetricKey::WRITE_ERROR_RATE);
     assert_eq!(check.doubt, Some(Doubt::TooFewSamples));
 }
 

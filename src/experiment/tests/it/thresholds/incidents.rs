@@ -3,7 +3,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{Check, Status};
-use edgelag_model::case::{Metric, Phase, Stage};
+use edgelag_model::case::{MetricKey, Phase, Stage};
 use edgelag_test_support::assessed::{assess, check, value_of};
 use edgelag_test_support::fixtures::thresholds::{EXACT, requiring};
 use edgelag_test_support::incidents::{BURST, OUTAGE};
@@ -145,6 +145,9 @@ fn the_load_of_servers_is_that_of_the_peak() {
     assert_between(&checks[1], 0.999, 1.001);
     assert_between(&checks[2], 0.485, 0.515);
     assert_between(&checks[3], 0.43, 0.45);
-    assert_eq!(checks[0].threshold.selection.metric, Metric::Utilization);
+    assert_eq!(
+        checks[0].threshold.selection.metric,
+        MetricKey::PEAK_UTILIZATION
+    );
     assert_eq!(checks[0].status, Status::Fail);
 }

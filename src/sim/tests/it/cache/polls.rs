@@ -71,7 +71,7 @@ fn pushed_writes_are_no_polls() {
     let pushing = "primary-backup = { primary = 'IAD' }";
     let rows = lab::rows(&flags(pushing, ""));
     let polls = lab::metric_named("polls");
-    assert!(rows.iter().all(|row| row.measure().metric != polls));
+    assert!(rows.iter().all(|row| row.measure().name != polls));
 }
 
 /// 0.1 polls per second are 259,200 a month, and no client reads.

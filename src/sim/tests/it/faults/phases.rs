@@ -7,7 +7,7 @@ use edgelag_base::Duration;
 use edgelag_base::Failure;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_model::case::{
-    IncidentKind, Measure, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
+    IncidentKind, MetricKey, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
 };
 use edgelag_model::workload::OpKind::{self, Read, Write};
 use edgelag_sim::counters::{Merge, Observations, PhaseOutcomes};
@@ -48,7 +48,7 @@ fn summary(text: &str, settings: &[&str]) -> CaseSummary {
 }
 
 #[track_caller]
-fn estimate(summary: &CaseSummary, scope: &Scope, measure: Measure) -> Estimate {
+fn estimate(summary: &CaseSummary, scope: &Scope, measure: MetricKey) -> Estimate {
     let row = summary.get(scope, measure);
     row.unwrap_or_else(|| panic!("no {measure:?} in {scope:?}"))
         .estimate
@@ -64,7 +64,7 @@ fn kv_in(stage: Stage) -> Scope {
 
 #[track_caller]
 fn longest_outage(summary: &CaseSummary, op: OpKind, stat: Stat) -> Estimate {
-    let measure = Measure::new(op, MetricName::LongestOutage, stat);
+    let measure = MetricKey::new(op, MetricName::LongestOutage, stat);
     estimate(summary, &kv(), measure)
 }
 
@@ -81,31 +81,37 @@ fn a_burst_that_overloads_a_server_is_seen() {
     let summary = summary(BURST, &[]);
     let site = Scope::ALL.at("IAD");
 
-    let peak = estimate(&summary, &site, Measure::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &site, MetricKey::PEAK_UTILIZATION);
     assert!(peak.interval.is_some());
     let before = site.in_phase(Phase::for_all(Stage::Before));
     assert_near(
-        estimate(&summary, &before, Measure::UTILIZATION),
+        estimate(&summary, &before, MetricKey::UTILIZATION),
         0.25,
         0.01,
     );
 
-    let rejected = Measure::errors_by(Read, Failure::Overloaded);
+    let rejected = MetricKey::errors_by(Read, Failure::Overloaded);
     assert_near(
         estimate(&summary, &kv_in(Stage::During), rejected),
         0.5,
         0.015,
     );
 
-    let during = |metric| estimate(&summary, &kv_in(Stage::During), Measure::rate(Read, metric));
+    let during = |metric| {
+        estimate(
+            &summary,
+            &kv_in(Stage::During),
+            MetricKey::rate(Read, metric),
+        )
+    };
     // The 100 reads in the queue at the end began during the burst.
     assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
-    assert_near(estimate(&summary, &kv(), Measure::FAILED_AFTER), 0.0, 0.0);
+    assert_near(estimate(&summary, &kv(), MetricKey::FAILED_AFTER), 0.0, 0.0);
 
     // A read waits for the 100 reads in the queue.
-    let median = estimate(&summary, &kv_in(Stage::During), Measure::READ_P50);
-    let usual = estimate(&summary, &kv_in(Stage::Before), Measure::READ_P50);
+    let median = estimate(&summary, &kv_in(Stage::During), MetricKey::READ_P50);
+    let usual = estimate(&summary, &kv_in(Stage::Before), MetricKey::READ_P50);
     assert_near(median, usual.value + 0.5, 0.01);
 }
 
@@ -122,9 +128,9 @@ fn a_peak_of_all_traffic_is_an_incident() {
     assert_eq!(load(&text).cases[0].incidents()[0].kind, IncidentKind::Peak);
 
     let summary = summary(&text, &[]);
-    let reads = Measure::rate(Read, MetricName::Throughput);
+    let reads = MetricKey::rate(Read, MetricName::Throughput);
     assert_near(estimate(&summary, &kv_in(Stage::During), reads), 150.0, 4.0);
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
     assert_near(peak, 0.75, 0.03);
 }
 
@@ -181,7 +187,7 @@ fn a_steady_load_has_no_peak_by_chance() {
     let mut sum = 0.0;
     for seed in 0..RUNS {
         let summary = summary(steady, &["duration=180s", &format!("seed={seed}")]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
         let (low, high) = peak.interval.unwrap();
         covered += u32::from((low..=high).contains(&0.25));
         sum += peak.value;
@@ -200,7 +206,7 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
     );
     let summary = summary(&text, &["duration=30min"]);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
     assert_near(peak, 0.8, 0.06);
 }
 
@@ -219,7 +225,7 @@ fn the_height_of_a_peak_counts_at_any_duration() {
 
     for duration in ["duration=240s", "duration=30min"] {
         let summary = summary(&text, &[duration, "trials=10"]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
         assert_near(peak, 0.71, 0.05);
     }
 }
@@ -240,7 +246,7 @@ fn a_peak_of_few_requests_is_the_peak_load() {
     ];
     let summary = summary(&text, &settings);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), Measure::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
     assert_near(peak, 1.0, 0.1);
 }
 
@@ -254,7 +260,7 @@ fn each_incident_has_its_phases() {
     let case = &load(&text).cases[0];
     let availability = |phase| {
         let scope = kv().in_phase(phase);
-        complement(estimate(&summary, &scope, Measure::READ_ERROR_RATE))
+        complement(estimate(&summary, &scope, MetricKey::READ_ERROR_RATE))
     };
     let named = |stage, name| case.phase(stage, name).unwrap();
 
@@ -324,7 +330,7 @@ fn hundreds_of_incidents_have_phases_only_together() {
     let during = complement(estimate(
         &summary,
         &kv_in(Stage::During),
-        Measure::READ_ERROR_RATE,
+        MetricKey::READ_ERROR_RATE,
     ));
     assert_near(during, 0.5, 0.01);
 }
@@ -339,7 +345,7 @@ fn failures_that_outlast_a_peak_are_seen() {
         "client.base.retries={ retries = 4 }",
     ];
     let summary = summary(BURST, &storm);
-    assert_near(estimate(&summary, &kv(), Measure::FAILED_AFTER), 1.0, 0.0);
+    assert_near(estimate(&summary, &kv(), MetricKey::FAILED_AFTER), 1.0, 0.0);
 }
 
 /// An election takes one to two times `election_timeout`. Writes wait for it, and none fails.
@@ -348,7 +354,7 @@ fn failures_that_outlast_a_peak_are_seen() {
 fn the_time_without_a_leader_is_seen_without_failures() {
     for settings in [&[][..], &["duration=10min", "trials=3"]] {
         let summary = summary(ELECTION, settings);
-        let errors = Measure::rate(Write, MetricName::ErrorRate);
+        let errors = MetricKey::rate(Write, MetricName::ErrorRate);
         assert_near(estimate(&summary, &kv(), errors), 0.0, 0.0);
 
         for stat in [Stat::P50, Stat::Max] {
@@ -363,7 +369,7 @@ fn pauses_between_rare_arrivals_do_not_count() {
     let text = format!("{TWO_SITES}{}", site_down("short", "a", 30, 15));
     let summary = summary(&text, &["client.users.arrivals.every=20s", "trials=10"]);
 
-    assert!(complement(estimate(&summary, &kv(), Measure::READ_ERROR_RATE)).value < 1.0);
+    assert!(complement(estimate(&summary, &kv(), MetricKey::READ_ERROR_RATE)).value < 1.0);
     assert_near(longest_outage(&summary, Read, Stat::Max), 0.0, 0.0);
 }
 
@@ -376,7 +382,7 @@ fn an_outage_until_the_end_lasts_at_least_that_long() {
         assert_near(longest, 60.0, 0.5);
         assert_eq!(longest.interval, Some((longest.value, f64::INFINITY)));
     }
-    assert!(summary.get(&kv(), Measure::FAILED_AFTER).is_none());
+    assert!(summary.get(&kv(), MetricKey::FAILED_AFTER).is_none());
 }
 
 /// The second outage lasts for an hour, of which the trials see less than of the first one.

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use edgelag_base::{KeyId, Time};
 use edgelag_experiment::{self as experiment, CaseMetrics, MetricValue, Missing, Summary};
 use edgelag_model::case::{
-    Case, LocationFilter, Measure, Metric, MetricName, Period, Sample, Selection, Stat,
+    Case, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Sample, Stat,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
@@ -74,46 +74,46 @@ fn range(value: &MetricValue) -> RangeInclusive<f64> {
 }
 
 /// Each metric for the whole run, for each phase, and for the last location of the first clients.
-fn selections(case: &Case) -> Vec<(String, Selection)> {
+fn selections(case: &Case) -> Vec<(String, MetricSelector)> {
     let last = case.populations[0]
         .at
         .last()
         .expect("clients are somewhere");
     let city = &case.locations[*last].name;
     let others = [
-        Metric::Staleness(Stat::P50),
-        Metric::Staleness(Stat::P99),
-        Metric::WRITE_P50,
-        Metric::FLOW_P50,
-        Metric::FLOW_P99,
-        Metric::FlowRetries,
-        Metric::LongestOutage,
-        Metric::WaitingReads,
-        Metric::PrimaryReads,
-        Metric::Throughput,
-        Metric::Other(Measure::rate(OpKind::Read, MetricName::Polls)),
-        Metric::Other(Measure::rate(
-            OpKind::Read,
-            MetricName::MonotonicReadsViolations,
-        )),
+        MetricKey::staleness(Stat::P50),
+        MetricKey::staleness(Stat::P99),
+        MetricKey::WRITE_P50,
+        MetricKey::FLOW_P50,
+        MetricKey::FLOW_P99,
+        MetricKey::FLOW_RETRIES,
+        MetricKey::DOWNTIME,
+        MetricKey::rate(OpKind::Read, MetricName::WaitingReads),
+        MetricKey::rate(OpKind::Read, MetricName::PrimaryReads),
+        MetricKey::THROUGHPUT,
+        MetricKey::rate(OpKind::Read, MetricName::Polls),
+        MetricKey::rate(OpKind::Read, MetricName::MonotonicReadsViolations),
     ];
-    let main = Metric::DEFAULTS
+    let main = MetricKey::DEFAULTS
         .into_iter()
         .filter(|it| it.harm().is_none())
         .chain(others);
 
     let mut all = Vec::new();
-    for metric in Metric::all().filter(|it| it.harm().is_some()).chain(main) {
-        let whole_run = Selection::new(metric).in_period(Period::WholeRun);
+    for metric in MetricKey::all()
+        .filter(|it| it.harm().is_some())
+        .chain(main)
+    {
+        let whole_run = MetricSelector::new(metric).in_period(Period::WholeRun);
         let at_location = whole_run
             .clone()
             .at_locations(LocationFilter::One(city.clone()));
-        all.push((metric.name(), whole_run));
-        all.push((format!("{} in {city}", metric.name()), at_location));
+        all.push((metric.to_string(), whole_run));
+        all.push((format!("{} in {city}", metric.to_string()), at_location));
 
         for period in [Period::Before, Period::During, Period::After] {
-            let name = format!("{} {period:?}", metric.name());
-            all.push((name, Selection::new(metric).in_period(period)));
+            let name = format!("{} {period:?}", metric.to_string());
+            all.push((name, MetricSelector::new(metric).in_period(period)));
         }
     }
 

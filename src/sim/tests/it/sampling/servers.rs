@@ -2,7 +2,7 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_model::case::{Measure, Reach, UnknownQueue};
+use edgelag_model::case::{MetricKey, Reach, UnknownQueue};
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{Finding, load, load_with, rows, run};
@@ -421,6 +421,6 @@ fn the_peak_utilization_is_never_below_the_mean() {
             let row = rows.iter().find(|row| row.measure() == measure);
             row.expect("the primary has servers").estimate.value
         };
-        assert!(utilization(Measure::PEAK_UTILIZATION) >= utilization(Measure::UTILIZATION));
+        assert!(utilization(MetricKey::PEAK_UTILIZATION) >= utilization(MetricKey::UTILIZATION));
     }
 }

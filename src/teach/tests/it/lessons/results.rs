@@ -2,7 +2,6 @@
 
 use edgelag_api::Results;
 use edgelag_experiment::Row;
-use edgelag_model::case::Metric;
 use edgelag_report::amount;
 use edgelag_teach::playground::{Lesson, Prediction, Reading, Unit, lessons, theory_rows};
 
@@ -35,7 +34,7 @@ fn reported(number: usize, settings: &[&str], names: [&str; 3]) -> String {
     let mut rows = results.summary().rows();
     let row = rows.find(|row| row.is_overall() && row.measure().names() == names);
     let row = row.unwrap_or_else(|| panic!("lesson {number}: no row {names:?}"));
-    amount(Metric::Other(row.measure()), row.estimate.value)
+    amount(row.measure(), row.estimate.value)
 }
 
 /// Expected: the digits of the report. Where a formula is known, the estimate is within four
@@ -48,7 +47,7 @@ fn each_result_is_what_the_report_and_the_formulas_say() {
     for (number, lesson) in (1..).zip(lessons()) {
         let results = run(lesson, &[]);
         let row = own_row(&results, lesson);
-        let write = |value| amount(Metric::Other(row.measure()), value);
+        let write = |value| amount(row.measure(), value);
         let found = match lesson.result.reading {
             Reading::Value => Some(write(row.estimate.value)),
             Reading::UpperBound => row.estimate.interval.map(|(_, high)| write(high)),

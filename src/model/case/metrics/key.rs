@@ -1,0 +1,344 @@
+//! Identifies a number that edgelag reports, such as `read.p99`.
+
+use std::fmt;
+
+use edgelag_base::Failure;
+
+use super::{Better, Combine, Harm, METRICS, MetricDefinition, MetricName, OpLabel, Stat, Unit};
+use crate::case::FlowFailure;
+use crate::price::CostItem;
+use crate::workload::OpKind;
+
+/// The operations that metrics count as writes.
+pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
+
+/// One statistic of one metric, for an operation or a group of operations.
+///
+/// A key displays as the shortest text that selects it in a threshold.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct MetricKey {
+    /// One of [`MetricDefinition::ops`], or a group of them. See [`MetricKey::row_keys`].
+    pub op: OpLabel,
+    pub name: MetricName,
+    /// One of the statistics in [`MetricDefinition::stats_at`].
+    pub stat: Stat,
+}
+
+impl MetricKey {
+    pub const STALE_RATE: Self = Self::rate(OpKind::Read, MetricName::StaleRate);
+    pub const MAX_STALENESS: Self = Self::staleness(Stat::Max);
+    pub const LOST_WRITES: Self = Self::rate(OpKind::Write, MetricName::LostWrites);
+    pub const LOST_UPDATES: Self = Self::rate(OpKind::Update, MetricName::LostUpdates);
+
+    pub const READ_P50: Self = Self::read_latency(Stat::P50);
+    pub const READ_P99: Self = Self::read_latency(Stat::P99);
+    pub const WRITE_P50: Self = Self::write_latency(Stat::P50);
+    pub const WRITE_P99: Self = Self::write_latency(Stat::P99);
+
+    pub const READ_ERROR_RATE: Self = Self::rate(OpKind::Read, MetricName::ErrorRate);
+    pub const WRITE_ERROR_RATE: Self = Self::READ_ERROR_RATE.with_op(OpLabel::AllWrites);
+    pub const DOWNTIME: Self = Self::for_all_ops(MetricName::LongestOutage, Stat::Max);
+    pub const RECOVERY: Self = Self::for_all_ops(MetricName::Recovery, Stat::Max);
+    pub const FAILED_AFTER: Self = Self::for_all_ops(MetricName::FailedAfter, Stat::Rate);
+
+    pub const THROUGHPUT: Self = Self::for_all_ops(MetricName::Throughput, Stat::Rate);
+    pub const HIT_RATIO: Self = Self::rate(OpKind::Read, MetricName::HitRatio);
+    pub const ORIGIN_REQUESTS: Self = Self::rate(OpKind::Read, MetricName::OriginRequests);
+    pub const UTILIZATION: Self = Self::for_all_ops(MetricName::Utilization, Stat::Rate);
+    pub const PEAK_UTILIZATION: Self = Self::UTILIZATION.with_stat(Stat::Max);
+    pub const MONTHLY_COST: Self = Self::for_all_ops(MetricName::Cost, Stat::PerMonth);
+
+    pub const FLOW_FAILURES: Self = Self::for_all_ops(MetricName::FlowFailures, Stat::Rate);
+    pub const FLOW_RETRIES: Self = Self::for_all_ops(MetricName::FlowRetries, Stat::Mean);
+    pub const FLOW_CHANGES: Self = Self::for_all_ops(MetricName::FlowChanges, Stat::Rate);
+    pub const FLOW_P50: Self = Self::flow_time(Stat::P50);
+    pub const FLOW_P99: Self = Self::flow_time(Stat::P99);
+
+    /// The metrics that a summary shows when the scenario requests none.
+    pub const DEFAULTS: [Self; 10] = [
+        Self::FLOW_FAILURES,
+        Self::STALE_RATE,
+        Self::READ_P50,
+        Self::READ_P99,
+        Self::WRITE_P99,
+        Self::HIT_RATIO,
+        Self::ORIGIN_REQUESTS,
+        Self::PEAK_UTILIZATION,
+        Self::MONTHLY_COST,
+        Self::MAX_STALENESS,
+    ];
+
+    pub const fn new(op: OpKind, name: MetricName, stat: Stat) -> Self {
+        Self {
+            op: OpLabel::Op(op),
+            name,
+            stat,
+        }
+    }
+
+    pub const fn for_all_ops(name: MetricName, stat: Stat) -> Self {
+        Self {
+            op: OpLabel::All,
+            name,
+            stat,
+        }
+    }
+
+    /// Creates a key for a group of operations. If the metric covers only one of them, the key names
+    /// that one, so `staleness` and `read.staleness` compare equal.
+    pub fn for_group(op: OpLabel, name: MetricName, stat: Stat) -> Self {
+        let key = Self { op, name, stat };
+        match key.row_keys()[..] {
+            [only] => only,
+            _ => key,
+        }
+    }
+
+    pub const fn rate(op: OpKind, name: MetricName) -> Self {
+        Self::new(op, name, Stat::Rate)
+    }
+
+    pub const fn mean(op: OpKind, name: MetricName) -> Self {
+        Self::new(op, name, Stat::Mean)
+    }
+
+    pub const fn latency(op: OpKind, stat: Stat) -> Self {
+        Self::new(op, MetricName::Latency, stat)
+    }
+
+    pub const fn read_latency(stat: Stat) -> Self {
+        Self::latency(OpKind::Read, stat)
+    }
+
+    /// Selects the latency of writes, updates, and deletes combined.
+    pub const fn write_latency(stat: Stat) -> Self {
+        Self::read_latency(stat).with_op(OpLabel::AllWrites)
+    }
+
+    pub const fn staleness(stat: Stat) -> Self {
+        Self::new(OpKind::Read, MetricName::Staleness, stat)
+    }
+
+    pub const fn flow_time(stat: Stat) -> Self {
+        Self::for_all_ops(MetricName::FlowTime, stat)
+    }
+
+    pub fn errors_by(op: OpKind, cause: Failure) -> Self {
+        Self::new(op, MetricName::ErrorRate, cause.into())
+    }
+
+    pub fn flow_failures_by(cause: FlowFailure) -> Self {
+        Self::FLOW_FAILURES.with_stat(cause.into())
+    }
+
+    /// Selects one line item on the monthly bill.
+    pub const fn cost_of(item: CostItem) -> Self {
+        Self::MONTHLY_COST.with_op(OpLabel::Cost(item))
+    }
+
+    #[must_use]
+    pub const fn with_stat(self, stat: Stat) -> Self {
+        Self { stat, ..self }
+    }
+
+    #[must_use]
+    pub const fn with_op(self, op: OpLabel) -> Self {
+        Self { op, ..self }
+    }
+
+    /// Lists the main statistics of every metric in table order, with reads and writes separate.
+    pub fn all() -> impl Iterator<Item = Self> {
+        METRICS.iter().flat_map(main_keys)
+    }
+
+    /// Returns the `summary.csv` rows behind this key: one per operation if it names a group.
+    /// [`MetricDefinition::combine`] says how they combine.
+    pub fn row_keys(self) -> Vec<Self> {
+        let ops = self.definition().ops;
+        if self.op != OpLabel::AllWrites && ops.contains(&self.op) {
+            return vec![self];
+        }
+
+        ops.iter()
+            .filter(|&&op| op != OpLabel::AllWrites && self.op.includes(op))
+            .map(|&op| self.with_op(op))
+            .collect()
+    }
+
+    pub fn definition(self) -> &'static MetricDefinition {
+        self.name.definition()
+    }
+
+    pub fn unit(self) -> Unit {
+        match self.definition().unit {
+            Unit::Count if self.stat.is_rate() => Unit::Share,
+            unit => unit,
+        }
+    }
+
+    /// Returns the `op`, `metric`, and `stat` cells of a CSV row.
+    pub fn names(self) -> [&'static str; 3] {
+        [self.op.name(), self.name.name(), self.stat.name()]
+    }
+
+    /// Returns the display name, such as `max staleness` or `read latency p99`.
+    pub fn label(self) -> String {
+        let subject = self.label_without_stat();
+        let is_implied = match self.name {
+            MetricName::Utilization | MetricName::LongestOutage | MetricName::Recovery => {
+                self.stat == Stat::Max
+            }
+            _ => self.stat == Stat::Rate || self.definition().stats_at(None) == [self.stat],
+        };
+
+        match self.stat {
+            _ if is_implied => subject,
+            Stat::Rate | Stat::Mean => format!("mean {subject}"),
+            Stat::Max => format!("max {subject}"),
+            cause if cause.is_cause() => format!("{subject} ({})", cause.label()),
+            percentile => format!("{subject} {percentile}"),
+        }
+    }
+
+    /// Returns the display name without the statistic, such as `read latency`.
+    pub fn label_without_stat(self) -> String {
+        let MetricDefinition { label, ops, .. } = *self.definition();
+        let covers_reads_and_writes = ops.contains(&OpLabel::READ) && ops.contains(&OpLabel::WRITE);
+
+        match self.op {
+            OpLabel::All => label.to_owned(),
+            OpLabel::Cost(item) => format!("{label} ({})", item.name().replace('_', " ")),
+            OpLabel::AllWrites => format!("write {label}"),
+            OpLabel::Op(_) if self.op == ops[0] && !covers_reads_and_writes => label.to_owned(),
+            OpLabel::Op(kind) => format!("{} {label}", kind.name()),
+        }
+    }
+
+    /// Returns the level at which a summary reports this metric unprompted, if there is one.
+    pub fn harm(self) -> Option<Harm> {
+        // The total is at least as high as any one cause, so reporting both would be redundant.
+        if self.stat.is_cause() || self == Self::UTILIZATION {
+            return None;
+        }
+        self.definition().harm
+    }
+
+    /// Returns the value below which differences between cases are negligible, in the key's unit.
+    pub fn floor(self) -> f64 {
+        const ONE_MILLISECOND: f64 = 0.001;
+
+        match (self.harm(), self.unit()) {
+            (Some(harm), _) => harm.least(),
+            (None, Unit::Seconds) => ONE_MILLISECOND,
+            (None, _) => 0.0,
+        }
+    }
+
+    pub fn better(self) -> Better {
+        self.definition().better
+    }
+
+    /// Returns true if a case with a fault or peak reports this metric during that incident.
+    pub fn is_taken_during_incidents(self) -> bool {
+        self.has_phases() && self.is_diluted_by_calm() && self != Self::PEAK_UTILIZATION
+    }
+
+    pub fn is_additive(self) -> bool {
+        self.definition().combine == Combine::Sum
+    }
+
+    /// Returns true for averages and percentiles over time.
+    pub fn is_diluted_by_calm(self) -> bool {
+        let covers_whole_run = matches!(
+            self.name,
+            MetricName::Cost
+                | MetricName::LostWrites
+                | MetricName::IncrementsKept
+                | MetricName::OriginPeak
+                | MetricName::OriginSurge
+                | MetricName::Recovered
+                | MetricName::Recovery
+                | MetricName::FailedAfter
+                | MetricName::LongestOutage
+        );
+        !covers_whole_run && !self.is_maximum()
+    }
+
+    pub fn has_phases(self) -> bool {
+        self == Self::PEAK_UTILIZATION || self.definition().in_phases.contains(&self.stat)
+    }
+
+    pub fn has_phases_at_locations(self) -> bool {
+        self.has_phases() && self.definition().has_phases_at_locations
+    }
+
+    /// Returns true if the metric describes flows, which can span namespaces.
+    pub fn is_of_flows(self) -> bool {
+        self.definition().is_of_flows
+    }
+
+    pub fn counts_failed_flows(self) -> bool {
+        self.is_of_flows() && self.unit() == Unit::Share
+    }
+
+    /// Returns true for an observed maximum, which has no confidence interval.
+    pub fn is_maximum(self) -> bool {
+        self != Self::PEAK_UTILIZATION && self.stat == Stat::Max
+    }
+
+    /// Returns true if the metric describes a location's servers or link.
+    pub fn is_of_sites(self) -> bool {
+        self.definition().stats.is_empty()
+    }
+}
+
+impl fmt::Display for MetricKey {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        let MetricKey { op, name, stat } = *self;
+        let ops = self.definition().ops;
+        match op {
+            OpLabel::READ if name == MetricName::Latency => write!(f, "read"),
+            OpLabel::AllWrites if name == MetricName::Latency => write!(f, "write"),
+            _ if op == OpLabel::All || ops.len() == 1 || *self == Self::STALE_RATE => {
+                write!(f, "{name}")
+            }
+            OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => write!(f, "{op}.{name}"),
+            OpLabel::AllWrites => write!(f, "write.{name}"),
+            // The `write` prefix includes updates, so it's exact only if they have no rows.
+            OpLabel::WRITE if !ops.contains(&OpLabel::UPDATE) => write!(f, "write.{name}"),
+            _ => write!(f, "{name}{{op={op}}}"),
+        }?;
+
+        let needs_stat = match name {
+            MetricName::Latency | MetricName::FlowTime | MetricName::Staleness => true,
+            MetricName::Utilization => stat != Stat::Max,
+            _ => stat != self.definition().default_stat(None),
+        };
+        if needs_stat {
+            write!(f, ".{stat}")?;
+        }
+        Ok(())
+    }
+}
+
+fn main_keys(metric: &MetricDefinition) -> Vec<MetricKey> {
+    let ops = match metric.ops {
+        _ if metric.id == MetricName::Throughput => &[OpLabel::All][..],
+        [OpLabel::READ, OpLabel::WRITE, ..] => &[OpLabel::READ, OpLabel::AllWrites],
+        ops => &ops[..1],
+    };
+
+    let mut stats = vec![Stat::P50, Stat::P99, Stat::Max];
+    stats.retain(|stat| metric.stats_at(None).contains(stat));
+    if !stats.contains(&metric.default_stat(None)) {
+        stats.insert(0, metric.default_stat(None));
+    }
+
+    let mut keys = Vec::new();
+    for &op in ops {
+        for &stat in &stats {
+            keys.push(MetricKey::for_group(op, metric.id, stat));
+        }
+    }
+    keys
+}
