@@ -71,7 +71,7 @@
 //! # Check a threshold
 //!
 //! [`Results::thresholds`] has a check for each threshold and case. [`Results::status`] says
-//! whether any case passes all thresholds.
+//! whether every case passes all thresholds.
 //!
 //! ```
 //! use edgelag::{Options, Status};
@@ -82,7 +82,7 @@
 //!
 //! let statuses: Vec<Status> = results.thresholds().map(|check| check.status).collect();
 //! assert_eq!(statuses, [Status::Pass, Status::Fail]);
-//! assert_eq!(results.status(), Some(Status::Pass));
+//! assert_eq!(results.status(), Some(Status::Fail));
 //! # Ok::<(), edgelag::Error>(())
 //! ```
 //!

@@ -32,8 +32,8 @@ pub struct ResultsDocument<'a> {
     title: &'a str,
     /// The lines of the summary, as in the terminal and on the report page.
     summary: Vec<String>,
-    /// Whether any case passes the thresholds (exit code 0), all fail (1), or the result is
-    /// inconclusive (3); null without thresholds.
+    /// The verdict: pass (exit code 0), fail (1), or inconclusive (3). Every case must pass, unless
+    /// an objective chooses among them. Null without thresholds.
     outcome: Option<Status>,
     /// Labels of the best passing cases by the objective: none, one, or several that
     /// tie.

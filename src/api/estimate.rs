@@ -7,12 +7,12 @@ use serde::Serialize;
 
 use edgelag_experiment::Row;
 use edgelag_model::case::MetricKey;
-use edgelag_report::with_unit;
+use edgelag_report::format_estimate;
 use edgelag_stats as stats;
 
 /// One estimate over all trials, a row of `summary.csv`.
 ///
-/// It prints with its unit and interval, such as `12.3 ± 0.4 ms`.
+/// It prints with its unit and interval, such as `12.3 ms (11.9–12.7 ms)`.
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Estimate {
@@ -92,7 +92,7 @@ impl fmt::Display for Estimate {
             trials: self.trials,
             n: self.n,
         };
-        let text = with_unit(&estimate, self.measure.unit(), self.measure.stat);
+        let text = format_estimate(&estimate, self.measure.unit());
         formatter.pad(&text)
     }
 }

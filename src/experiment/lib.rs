@@ -20,7 +20,7 @@ pub use decision::conclusion::Decision;
 pub use decision::difference::{are_different, has_gap};
 pub use decision::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 pub use decision::placement::PlacementSearch;
-pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, TimeUnit, digits_to_distinguish};
+pub use decision::rounding::{Bound, MAX_EXTRA_DIGITS, Rounded, Scale, digits_to_distinguish};
 pub use decision::rounds::{Standing, next_round};
 pub use decision::search::{
     Attempt, SearchProgress, Solution, Solutions, SolvedValue, Tested, TimeSearch,

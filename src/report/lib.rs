@@ -25,8 +25,9 @@ pub use summary::illustration::STORY;
 pub use summary::live_metrics::live_metrics;
 pub use summary::sample::sample_in_words;
 pub use summary::{Extent, Fact, Mark, RunSummary, Table, TableCell, TableColumn, TableRow};
-pub use text::format::with_unit;
-pub use text::numbers::{amount, exact_time, interval, limit, value_text, with_separators};
+pub use text::numbers::{
+    amount, exact_time, format_estimate, interval, limit, value_text, with_separators,
+};
 pub use text::shell::{seed_and_trials, shell_quote};
 
 /// The name of the table that `why` writes.

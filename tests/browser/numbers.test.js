@@ -3,17 +3,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { seconds, short } from "../../src/teach/pages/common/format.js";
+import { seconds } from "../../src/teach/pages/common/format.js";
 import { csvRows, repositoryFile } from "./support/edgelag.js";
 
 // Expected: the samples of the Rust unit test. Scripts don't format percentages or intervals,
 // which the engine sends as text.
 test("the script formats numbers like the command line", () => {
-  const samples = csvRows(repositoryFile("src/report/text/samples.csv")).filter(
-    ({ writer, lo, hi }) => ["seconds", "short"].includes(writer) && !lo && !hi,
-  );
+  const samples = csvRows(repositoryFile("src/report/text/samples.csv"));
   assert.ok(samples.length >= 4);
-  for (const { writer, value, text } of samples) {
-    assert.equal({ seconds, short }[writer](Number(value)), text);
+  for (const { value, text } of samples) {
+    assert.equal(seconds(Number(value)), text);
   }
 });

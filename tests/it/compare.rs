@@ -345,8 +345,7 @@ fn the_manifest_lists_each_variant() {
     );
 
     let again = Folder::empty().file("preset.toml", resolved);
-    // Its TTL is below the minimum of the service.
-    again.edgelag("run preset.toml").run().exits(1);
+    again.edgelag("run preset.toml").run().exits(0);
 
     let alone = rows_after("preset,,", &again.text("results/preset/summary.csv"));
     let as_variant = rows_after("s,preset,", &folder.text("results/s/summary.csv"));

@@ -114,7 +114,7 @@ fn a_query_selects_one_estimate_or_says_why_not() {
     assert_eq!(in_singapore.location.as_str(), "SIN");
     let (low, high) = in_singapore.interval().unwrap();
     assert!(low < in_singapore.value && in_singapore.value < high);
-    assert!(in_singapore.to_string().contains(" ± "), "{in_singapore}");
+    assert!(in_singapore.to_string().contains('–'), "{in_singapore}");
 
     let none = "the results have no estimate of `stale_rate` for the location `FRB`";
     assert_eq!(error_of(stale.at("FRB").estimate()), none);

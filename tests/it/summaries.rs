@@ -247,8 +247,8 @@ fn cases_that_the_trials_cannot_separate_are_both_the_best() {
 #[test]
 fn the_values_that_meet_a_threshold_are_named_even_if_they_are_many() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
-    let lines = summary_of(FEW_KEYS, options, 0).lines;
-    assert_eq!(lines[0], "PASS: 6 of 7 cases pass: TTL 1 s to 6 s");
+    let lines = summary_of(FEW_KEYS, options, 1).lines;
+    assert_eq!(lines[0], "FAIL: 6 of 7 cases pass: TTL 1 s to 6 s");
 }
 
 /// 200,000 reads a second of 1 ms keep 200 servers busy: 95% of 210, and 83% of 240.
@@ -585,7 +585,8 @@ fn junit_has_an_error_if_the_objective_is_unknown() {
         namespace.kv = { keys = 1, replicas = ['IAD'] }
         client.users = { at = 'SIN', reads = '1/s', timeout = '1ms' }"};
     let folder = Folder::empty().file("s.toml", scenario);
-    let command = "run s.toml --vary reads=1/s,2/s --minimize read.p99 --format junit";
+    let command =
+        "run s.toml --vary reads=1/s,2/s --minimize read.p99 --require error_rate>1% --format junit";
     let text = folder.edgelag(command).run().exits(3).stdout();
     assert!(text.contains(r#"errors="1""#), "{text}");
 }

@@ -12,7 +12,7 @@ use edgelag_cli::{CliError, cores};
 use edgelag_experiment::{self as experiment, Check, Results};
 use edgelag_model::case::Case;
 use edgelag_model::topology;
-use edgelag_report::with_unit;
+use edgelag_report::format_estimate;
 use edgelag_scenario::{Preset, Scenario, Setting};
 use edgelag_sim::Execution;
 use edgelag_stats::Estimate;
@@ -204,8 +204,8 @@ fn cells(label: String, figure: &PublishedFigure, result: Option<&Check>) -> [St
     let measured = row.estimate;
     [
         label,
-        with_unit(&published, measure.unit(), measure.stat),
-        with_unit(&measured, measure.unit(), measure.stat),
+        format_estimate(&published, measure.unit()),
+        format_estimate(&measured, measure.unit()),
         deviation(measured.value, published.value),
     ]
 }

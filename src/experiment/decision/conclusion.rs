@@ -22,7 +22,7 @@ pub struct Decision<'a> {
     pub solutions: Option<Solutions>,
     /// The solutions of a search, or else the cases that pass and tie for the best objective.
     pub chosen: Vec<usize>,
-    /// Whether the run passes; `None` if it has neither thresholds nor an objective.
+    /// Whether the run passes; `None` without thresholds.
     pub outcome: Option<Status>,
     /// Whether the cases are separate checks, so that the worst is the outcome. Otherwise they are
     /// alternatives, and the best is.
@@ -44,7 +44,7 @@ impl<'a> Decision<'a> {
         let objective = cases.iter().find_map(|it| it.case.objective.as_ref());
 
         let mut decision = Decision {
-            each_must_pass: scenario.has_several_files && objective.is_none(),
+            each_must_pass: objective.is_none() && solutions.is_none(),
             candidates,
             objective,
             solutions,
@@ -144,6 +144,10 @@ impl<'a> Decision<'a> {
     }
 
     fn conclude(&self) -> Option<Status> {
+        if self.thresholds().is_empty() {
+            return None;
+        }
+
         let statuses: Vec<Status> = match &self.solutions {
             Some(solutions) => solutions.all.iter().map(|it| it.status).collect(),
             None => self
@@ -158,10 +162,8 @@ impl<'a> Decision<'a> {
             statuses.into_iter().min()
         }?;
 
-        // What is overloaded or not allowed fails without any threshold.
-        let has_question = self.objective.is_some() || !self.thresholds().is_empty();
         if status != Status::Pass || self.objective.is_none() {
-            return (has_question || status == Status::Fail).then_some(status);
+            return Some(status);
         }
 
         let is_open =

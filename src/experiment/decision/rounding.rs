@@ -14,12 +14,11 @@ pub const MAX_EXTRA_DIGITS: u8 = 3;
 /// A value in its natural unit with two significant digits, or three from 100 on.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounded {
-    /// In percent for a share, in `time_unit` for a time, otherwise in the metric's unit.
+    /// The value in multiples of `scale`.
     pub number: f64,
     /// Whether the value is so close to 0 or to 100% that `number` is only a bound.
     pub bound: Option<Bound>,
-    /// The unit of a time; `None` for other metrics.
-    pub time_unit: Option<TimeUnit>,
+    pub scale: Scale,
 }
 
 /// On which side of a number a value lies.
@@ -31,42 +30,58 @@ pub enum Bound {
     Above,
 }
 
-/// A unit in which times are shown.
+/// A multiple of a metric's base unit, such as milliseconds or megabytes.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct TimeUnit {
-    /// Such as `ms`.
-    pub symbol: &'static str,
-    /// Its length in seconds.
-    pub seconds: f64,
-    /// Times from this many seconds on get the next unit.
-    up_to: f64,
+pub struct Scale {
+    /// The text after the digits, including any space.
+    pub suffix: &'static str,
+    /// The size of one such unit, in base units.
+    pub size: f64,
+    /// The smallest value that uses this scale, in base units.
+    from: f64,
 }
 
-impl TimeUnit {
-    const SECONDS: TimeUnit = TimeUnit::new("s", 1.0, 600.0);
-    const DAYS: TimeUnit = TimeUnit::new("days", 86_400.0, f64::INFINITY);
-    const ALL: [TimeUnit; 5] = [
-        TimeUnit::new("ms", 1e-3, 0.9995),
-        TimeUnit::SECONDS,
-        TimeUnit::new("min", 60.0, 7_200.0),
-        TimeUnit::new("h", 3_600.0, 172_800.0),
-        TimeUnit::DAYS,
+impl Scale {
+    const TIMES: [Scale; 5] = [
+        Scale::new(" ms", 1e-3, 0.0),
+        Scale::new(" s", 1.0, 0.9995),
+        Scale::new(" min", 60.0, 600.0),
+        Scale::new(" h", 3_600.0, 7_200.0),
+        Scale::new(" days", 86_400.0, 172_800.0),
     ];
+    const RATES: [Scale; 4] = [
+        Scale::new("/day", 1.0 / 86_400.0, 0.0),
+        Scale::new("/h", 1.0 / 3_600.0, 0.99 / 3_600.0),
+        Scale::new("/min", 1.0 / 60.0, 0.99 / 60.0),
+        Scale::new("/s", 1.0, 0.99),
+    ];
+    const BYTES: [Scale; 5] = [
+        Scale::new(" B", 1.0, 0.0),
+        Scale::new(" kB", 1e3, 999.5),
+        Scale::new(" MB", 1e6, 999.5e3),
+        Scale::new(" GB", 1e9, 999.5e6),
+        Scale::new(" TB", 1e12, 999.5e9),
+    ];
+    const PERCENT: Scale = Scale::new("%", 0.01, 0.0);
+    const PLAIN: Scale = Scale::new("", 1.0, 0.0);
 
-    const fn new(symbol: &'static str, seconds: f64, up_to: f64) -> TimeUnit {
-        TimeUnit {
-            symbol,
-            seconds,
-            up_to,
-        }
+    const fn new(suffix: &'static str, size: f64, from: f64) -> Scale {
+        Scale { suffix, size, from }
     }
 
-    fn suiting(seconds: f64) -> TimeUnit {
-        if seconds == 0.0 {
-            return TimeUnit::SECONDS;
-        }
-        let found = TimeUnit::ALL.into_iter().find(|unit| seconds < unit.up_to);
-        found.unwrap_or(TimeUnit::DAYS)
+    /// Picks the scale in which `value` is easiest to read. Zero keeps the base unit.
+    pub fn for_value(unit: Unit, value: f64) -> Scale {
+        let scales: &[Scale] = match unit {
+            Unit::Seconds => &Scale::TIMES,
+            Unit::PerSecond => &Scale::RATES,
+            Unit::Bytes | Unit::BytesPerSecond => &Scale::BYTES,
+            Unit::Share => return Scale::PERCENT,
+            Unit::Count | Unit::Dollars => return Scale::PLAIN,
+        };
+
+        let magnitude = if value == 0.0 { 1.0 } else { value.abs() };
+        let largest = scales.iter().rfind(|scale| magnitude >= scale.from);
+        *largest.unwrap_or(&scales[0])
     }
 }
 
@@ -98,23 +113,23 @@ impl Rounded {
             };
         }
 
-        let mut time_unit = None;
+        let scale = match unit {
+            // Measured rates are easier to compare in one unit, for as long as that stays readable.
+            Unit::PerSecond if value >= 0.01 => Scale::for_value(unit, 1.0),
+            _ => Scale::for_value(unit, value),
+        };
         let number = match unit {
             Unit::Share if value > NEARLY_ALL && value < 1.0 => {
                 let decimals = decimals_of(100.0 - 100.0 * value, extra_digits) - 1;
                 round_to(100.0 * value, decimals)
             }
             Unit::Share => round(100.0 * value, extra_digits),
-            Unit::Seconds => {
-                let suiting = time_unit.insert(TimeUnit::suiting(value));
-                round(value / suiting.seconds, extra_digits)
-            }
-            _ => round(value, extra_digits),
+            _ => round(value / scale.size, extra_digits),
         };
         Rounded {
             number,
             bound: None,
-            time_unit,
+            scale,
         }
     }
 }

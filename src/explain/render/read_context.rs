@@ -2,7 +2,7 @@
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_report::text::format::seconds;
+use edgelag_report::text::numbers::seconds;
 use edgelag_scenario::text::escape;
 use edgelag_sim::{Record, ReplicaChange, StepKind};
 

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 
 use edgelag_model::case::{MetricName, Stat};
-use edgelag_report::text::format::seconds;
+use edgelag_report::text::numbers::seconds;
 
 use super::groups::{ComparedPercentiles, Group, share_of};
 use crate::validation::{Conformity, Validated};

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::iter::repeat_n;
 
-use edgelag_model::case::{Stat, Unit};
+use edgelag_model::case::Unit;
 use edgelag_report::charts::fit::{Fit, MAX_PAIRS, Pair};
 use edgelag_report::charts::values::{Value, for_drawing};
 use edgelag_report::charts::{Chart, Plot, Tone};
-use edgelag_report::text::format::formatter;
+use edgelag_report::text::numbers::precise;
 use edgelag_stats::Estimate;
 
 use super::groups::{groups, measured_name};
@@ -61,7 +61,7 @@ fn pair(block: usize, value: &Validated) -> Pair {
 }
 
 fn at_mark(estimate: &Estimate, unit: Unit) -> Value {
-    let format_value = formatter(unit, Stat::Rate);
+    let format_value = |value| precise(unit, value);
     let mut text = format_value(estimate.value);
 
     let mut interval = String::new();

@@ -8,11 +8,11 @@ mod groups;
 use itertools::Itertools;
 use serde_json::json;
 
-use edgelag_model::case::{Stat, Unit};
+use edgelag_model::case::Unit;
 use edgelag_report::Part;
 use edgelag_report::charts::Chart;
-use edgelag_report::text::format::{format_estimate, formatter, percentage_points};
 use edgelag_report::text::grid::{Cell, Grid};
+use edgelag_report::text::numbers::{format_estimate, precise};
 
 use crate::observation::Observation;
 use crate::validation::{Conformity, Validated, Validation};
@@ -113,20 +113,18 @@ fn agreement_counts(values: &[Validated]) -> String {
 }
 
 fn table_row(value: &Validated) -> Vec<Cell> {
-    let format_value = formatter(value.unit, Stat::Rate);
     vec![
         measured_name(&value.measured).into(),
-        format_estimate(&value.measured.estimate, format_value).into(),
-        format_estimate(&value.predicted, format_value).into(),
+        format_estimate(&value.measured.estimate, value.unit).into(),
+        format_estimate(&value.predicted, value.unit).into(),
         format!("{} {}", difference(value), value.verdict.symbol()).into(),
     ]
 }
 
 fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
-    let format_value = formatter(measured.unit(), Stat::Rate);
     vec![
         measured_name(measured).into(),
-        format_estimate(&measured.estimate, format_value).into(),
+        format_estimate(&measured.estimate, measured.unit()).into(),
         "none".into(),
         Conformity::Inconclusive.symbol().into(),
     ]
@@ -140,10 +138,13 @@ fn difference(value: &Validated) -> String {
     let measured = value.measured.estimate.value;
     let predicted = value.predicted.value;
     if value.unit == Unit::Share {
-        return percentage_points(predicted - measured);
+        return format!(
+            "{} points",
+            precise(Unit::Count, 100.0 * (predicted - measured))
+        );
     }
     if measured == 0.0 {
-        return formatter(value.unit, Stat::Rate)(predicted);
+        return precise(value.unit, predicted);
     }
 
     let ratio = predicted / measured;

@@ -232,13 +232,16 @@ impl ValueFormatter<f64> for Axis {
 impl TickUnit {
     /// The unit in which the summary would write `top`.
     fn suiting(quantity: Quantity, top: f64) -> TickUnit {
-        let time_unit = Rounded::new(Unit::Seconds, top, 1).time_unit;
-        let (size, suffix) = match (quantity, time_unit) {
-            (Quantity::Seconds, Some(unit)) => (unit.seconds, format!(" {}", unit.symbol)),
-            (Quantity::Share, _) => (0.01, "%".to_owned()),
-            _ => (1.0, String::new()),
+        let unit = match quantity {
+            Quantity::Seconds => Unit::Seconds,
+            Quantity::Share => Unit::Share,
+            _ => Unit::Count,
         };
-        TickUnit { size, suffix }
+        let scale = Rounded::new(unit, top, 1).scale;
+        TickUnit {
+            size: scale.size,
+            suffix: scale.suffix.to_owned(),
+        }
     }
 
     /// Powers of ten are round only in seconds and milliseconds.

@@ -19,7 +19,7 @@ struct Test {
 /// The document, with the whole summary as its output.
 ///
 /// It has a test for each threshold of the cases that decide the outcome, so it fails exactly if
-/// the exit code does: a case that misses a threshold is no failure if another one can be chosen.
+/// the exit code does: every case counts, unless an objective chooses among them.
 /// An inconclusive threshold is an error, and so are missing trials.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;
@@ -36,7 +36,10 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
                 .iter()
                 .map(|check| Test::from_check(run, case, check)),
         );
-        if assessment.checks.is_empty() && assessment.is_ruled_out() {
+        if assessment.checks.is_empty()
+            && assessment.is_ruled_out()
+            && run.decision.outcome.is_some()
+        {
             tests.push(Test {
                 class: class(name, assessment),
                 name: "limits of the system".to_owned(),

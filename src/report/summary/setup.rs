@@ -8,10 +8,10 @@ use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_experiment::Candidate;
+use edgelag_experiment::{Candidate, Scale};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{
-    Case, Flow, FlowStep, Incident, IncidentKind, MetricKey, Namespace, Stream, Timing,
+    Case, Flow, FlowStep, Incident, IncidentKind, MetricKey, Namespace, Stream, Timing, Unit,
 };
 use edgelag_model::faults::{FaultEffect, FaultKind};
 use edgelag_model::price::{CostItem, Price};
@@ -353,16 +353,11 @@ fn writes(case: &Case) -> Vec<String> {
 
 /// In the shortest unit of time in which something happens at least about once.
 pub(super) fn rate(per_second: f64, noun: &str) -> String {
-    const UNITS: [(&str, f64); 4] = [("s", 1.0), ("min", 60.0), ("h", 3_600.0), ("day", 86_400.0)];
-
     if per_second == 0.0 {
         return format!("no {noun}s");
     }
-    let fitting = UNITS
-        .into_iter()
-        .find(|(_, seconds)| per_second * seconds > 0.99);
-    let (unit, seconds) = fitting.unwrap_or(UNITS[3]);
-    format!("{}/{unit}", counted(&number(per_second * seconds), noun))
+    let scale = Scale::for_value(Unit::PerSecond, per_second);
+    counted(&number(per_second / scale.size), noun) + scale.suffix
 }
 
 /// The number of keys and, if all readers agree on it, their popularity.

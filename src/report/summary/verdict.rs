@@ -10,6 +10,7 @@ use edgelag_scenario::text::escape;
 use super::DecidedRun;
 use super::names::{series_name, setting_name, with_space_before_unit};
 use super::text::list;
+use crate::text::format::capitalized;
 use crate::text::numbers::{amount_with, limit, range};
 
 /// Of more solutions, only the table has the worst ones.
@@ -22,7 +23,11 @@ pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
         (Some(solutions), _) => of_search(run, solutions),
         _ if run.is_single() => of_single_case(run),
         (None, Some(objective)) if !decision.chosen.is_empty() => of_objective(run, objective),
-        _ if !run.thresholds.is_empty() || decision.objective.is_some() => of_thresholds(run),
+        _ if decision.outcome.is_some() => of_thresholds(run),
+        (None, Some(objective)) => unranked(run, objective)
+            .into_iter()
+            .chain(obstacles(run))
+            .collect(),
         _ => obstacles(run),
     }
 }
@@ -39,6 +44,9 @@ fn of_single_case(run: &DecidedRun) -> Vec<String> {
     let assessment = &run.candidate(0).assessment;
     let tightest = match assessment.tightest() {
         Some(tightest) if !assessment.is_ruled_out() => tightest,
+        _ if run.decision.outcome.is_none() => {
+            return Vec::from_iter(obstacle(run, 0).map(|text| capitalized(&text)));
+        }
         _ => {
             let word = word(if assessment.is_ruled_out() {
                 Status::Fail
@@ -82,7 +90,9 @@ fn of_thresholds(run: &DecidedRun) -> Vec<String> {
     }
 
     let mut lines = vec![match passing.len() {
-        0 if outcome == Status::Fail => format!("FAIL: none of the {all} cases passes"),
+        0 if decision.with_status(Status::Fail).len() == all => {
+            format!("FAIL: none of the {all} cases passes")
+        }
         0 => format!(
             "{}: none of the {all} cases is known to pass",
             word(outcome)

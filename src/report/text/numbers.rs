@@ -33,10 +33,36 @@ pub fn percent(share: f64) -> String {
     with_unit(Rounded::new(Unit::Share, share, 0), Unit::Share)
 }
 
-/// A time that the user has set, with all the digits that it is likely to have.
+/// Formats a measured duration, such as `4.8 ms`.
+pub fn seconds(value: f64) -> String {
+    with_unit(Rounded::new(Unit::Seconds, value, 0), Unit::Seconds)
+}
+
+/// Formats a configured duration, with one more digit than a measured one.
 pub fn exact_time(seconds: f64) -> String {
-    let rounded = Rounded::new(Unit::Seconds, seconds, 1);
-    with_unit(rounded, Unit::Seconds)
+    precise(Unit::Seconds, seconds)
+}
+
+/// Formats a value with one more digit than summaries show.
+pub fn precise(unit: Unit, value: f64) -> String {
+    with_unit(Rounded::new(unit, value, 1), unit)
+}
+
+/// Formats an estimate with its confidence interval, such as `12.3 ms (11.9–12.7 ms)`.
+pub fn format_estimate(estimate: &Estimate, unit: Unit) -> String {
+    let text = precise(unit, estimate.value);
+    let interval = match estimate.interval {
+        None => return text,
+        Some(_) if estimate.is_lower_bound() => return format!("at least {text}"),
+        Some((low, f64::INFINITY)) => format!("> {}", precise(unit, low)),
+        Some((low, high)) => range(&precise(unit, low), &precise(unit, high)),
+    };
+
+    if interval == text {
+        text
+    } else {
+        format!("{text} ({interval})")
+    }
 }
 
 /// A metric value, marked if it is only a lower bound. If rare operations leave a time
@@ -161,19 +187,12 @@ fn with_unit(rounded: Rounded, unit: Unit) -> String {
         None => "",
     };
     let digits = with_separators(rounded.number);
-    if let Some(time_unit) = rounded.time_unit {
-        return format!("{bound}{digits} {}", time_unit.symbol);
+    let suffix = rounded.scale.suffix;
+    match unit {
+        Unit::Dollars => format!("${digits}"),
+        Unit::BytesPerSecond => format!("{digits}{suffix}/s"),
+        _ => format!("{bound}{digits}{suffix}"),
     }
-
-    let suffix = match unit {
-        Unit::Share => "%",
-        Unit::PerSecond => "/s",
-        Unit::Dollars => return format!("${digits}"),
-        Unit::Bytes => " B",
-        Unit::BytesPerSecond => " B/s",
-        Unit::Seconds | Unit::Count => "",
-    };
-    format!("{bound}{digits}{suffix}")
 }
 
 /// All digits of a number, with commas between the thousands.
@@ -218,9 +237,35 @@ mod tests {
             (MetricKey::MONTHLY_COST, 4_268.0, "$4,270"),
             (MetricKey::MONTHLY_COST, 1_234_567.0, "$1,230,000"),
             (MetricKey::ORIGIN_REQUESTS, 0.264, "0.26/s"),
+            (MetricKey::ORIGIN_REQUESTS, 0.000_035, "3/day"),
+            (MetricKey::ORIGIN_REQUESTS, 0.0, "0/s"),
         ];
         for (metric, value, expected) in examples {
             assert_eq!(amount(metric, value), expected);
+        }
+    }
+
+    /// `tests/browser/numbers.test.js` checks the pages against the same samples.
+    #[test]
+    fn durations_match_the_shared_samples() {
+        for line in include_str!("samples.csv").lines().skip(1) {
+            let (value, text) = line.split_once(',').unwrap();
+            assert_eq!(seconds(value.parse().unwrap()), text);
+        }
+    }
+
+    #[test]
+    fn an_estimate_shows_its_interval_unless_rounding_hides_it() {
+        for (interval, expected) in [
+            ((4.5e6, 4.64e6), "4.57 MB/s (4.5–4.64 MB/s)"),
+            ((4.569e6, 4.571e6), "4.57 MB/s"),
+            ((4.57e6, f64::INFINITY), "at least 4.57 MB/s"),
+        ] {
+            let estimate = Estimate {
+                interval: Some(interval),
+                ..Estimate::without_interval(4.57e6, 2, 2)
+            };
+            assert_eq!(format_estimate(&estimate, Unit::BytesPerSecond), expected);
         }
     }
 

@@ -436,7 +436,6 @@ impl ResolvedCases {
             any_of: self.any_of,
             search: self.search,
             placements: drafts[0].placements.clone(),
-            has_several_files: false,
             merged_toml,
             case_settings: self.case_settings,
             content,

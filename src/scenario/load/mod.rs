@@ -80,8 +80,6 @@ pub struct Scenario {
     pub search: Option<Search>,
     /// The search for a placement, if the cases are only some of the combinations of `replicas`.
     pub placements: Option<Placements>,
-    /// Whether the variants come from separate scenario files.
-    pub has_several_files: bool,
     /// The scenario as one TOML text, with its systems, parent files and settings merged into it.
     /// Empty for a comparison, in which each [`Variant`] has its own text.
     pub merged_toml: String,
@@ -209,9 +207,7 @@ pub fn load_side_by_side(
         equal_workloads::check_equal_workloads(&firsts)?;
     }
 
-    let mut scenario = resolve_drafts(&drafts, settings, &CustomPolicies::new())?;
-    scenario.has_several_files = texts.len() > 1;
-    Ok(scenario)
+    resolve_drafts(&drafts, settings, &CustomPolicies::new())
 }
 
 /// Reads only the table `limits`. It is read first, because it bounds the work of reading

@@ -29,9 +29,13 @@ writes = "1/s"
 "#;
 
 fn run(scenario: &str, options: &str) -> Folder {
+    run_with_exit_code(scenario, options, 0)
+}
+
+fn run_with_exit_code(scenario: &str, options: &str, code: i32) -> Folder {
     let folder = Folder::empty().file("s.toml", scenario);
     let command = format!("run s.toml -o out -q {options}");
-    folder.edgelag(&command).run().exits(0);
+    folder.edgelag(&command).run().exits(code);
     folder
 }
 
@@ -205,7 +209,7 @@ fn a_trade_off_shows_the_threshold_that_rejects_cases() {
 fn a_setting_has_room_for_each_value_and_the_limit_that_decides() {
     let options =
         "--vary ttl=0s,1s,10s,1h --require staleness.max<2h --require staleness.max<5s --trials 2";
-    let folder = run(include_str!("illustrations/straight-line.toml"), options);
+    let folder = run_with_exit_code(include_str!("illustrations/straight-line.toml"), options, 1);
 
     let words = pictures::words(&folder.text("out/comparison-1.svg"));
     for expected in [

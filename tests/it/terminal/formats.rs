@@ -42,9 +42,9 @@ fn junit_has_a_test_for_each_threshold() {
     );
 }
 
-/// A case that misses a threshold fails no build if another one meets it, as with the exit code.
+/// Without an objective, every case of a sweep must pass.
 #[test]
-fn junit_has_one_test_for_a_threshold_of_several_cases() {
+fn junit_has_a_test_for_each_case() {
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
     let folder = Folder::empty().file(
         "ttls.toml",
@@ -53,11 +53,11 @@ fn junit_has_one_test_for_a_threshold_of_several_cases() {
     let xml = folder
         .edgelag("run ttls.toml --format junit")
         .run()
-        .exits(0)
+        .exits(1)
         .stdout();
 
     assert!(
-        xml.contains(r#"<testsuite name="thresholds" tests="1" failures="0" errors="0">"#),
+        xml.contains(r#"<testsuite name="thresholds" tests="2" failures="1" errors="0">"#),
         "{xml}"
     );
     assert_text(xml, stored("terminal/junit_of_a_comparison"));

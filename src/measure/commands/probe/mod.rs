@@ -11,8 +11,8 @@ use std::process::ExitCode;
 use edgelag_cli::failure::CliError;
 use edgelag_cli::output::{display_path, print, print_message};
 use edgelag_cli::signals::Signals;
-use edgelag_model::case::{Stat, Unit};
-use edgelag_report::with_unit;
+use edgelag_model::case::Unit;
+use edgelag_report::format_estimate;
 use edgelag_stats::Estimate;
 
 use crate::args::ProbeArgs;
@@ -86,7 +86,7 @@ fn print_summary(csv: &str) -> Result<(), CliError> {
 /// What the reads at a location show, for people.
 fn summary_of(location: &str, reads: &Visibility) -> String {
     let stale = match reads.stale() {
-        Some(share) => with_unit(&share, Unit::Share, Stat::Rate),
+        Some(share) => format_estimate(&share, Unit::Share),
         None => String::new(),
     };
     let latency = format_seconds(reads.latency(0.5));
@@ -118,5 +118,5 @@ fn format_seconds(value: f64) -> String {
         trials: 1,
         n: 1,
     };
-    with_unit(&exact, Unit::Seconds, Stat::Mean)
+    format_estimate(&exact, Unit::Seconds)
 }
