@@ -35,11 +35,11 @@ MIN_SECONDS = 1e-4
 # The statistics that summaries and thresholds use. Maxima are only lower bounds in any run.
 COMPARED = {
     "rate": """error_rate stale_rate hit_ratio origin_requests throughput lost_writes lost_updates
-        flow_failures failed_after polls utilization queue_rejections not_found""",
+        flow_failures polls utilization queue_rejections not_found""",
     "mean": "latency queue_wait retries flow_retries",
     "p50": "latency staleness flow_time",
     "p99": "latency staleness flow_time",
-    "max": "utilization",
+    "per_incident": "longest_outage failed_requests lost_writes",
     "per_month": "cost",
 }
 OF_SERVERS = ("utilization", "queue_wait", "queue_rejections")

@@ -15,7 +15,7 @@ use crate::threshold_check::ThresholdCheck;
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning
 /// does.
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 /// Results of `edgelag run` or `edgelag report`.
 ///
@@ -24,7 +24,7 @@ const VERSION: u32 = 3;
 /// the trial.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
-    /// Version of this format: 3. New fields may appear in the same version.
+    /// Version of this format: 4. New fields may appear in the same version.
     version: u32,
     /// Name of the scenario, from its file name.
     scenario: &'a str,
@@ -107,11 +107,7 @@ impl<'a> ResultsDocument<'a> {
             seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
             trials: first.map(|run| run.trials),
             variants,
-            estimates: report
-                .summary
-                .rows_with_phases()
-                .map(Estimate::from)
-                .collect(),
+            estimates: report.summary.reported_rows().map(Estimate::from).collect(),
             comparison: differences.map(Iterator::collect),
             thresholds: ThresholdCheck::all(bundle.results).collect(),
         }
@@ -143,7 +139,8 @@ struct MetricEntry {
     ci_hi: Option<f64>,
     /// Whether the run ended before the measured time did.
     at_least: bool,
-    /// Why there is no value: `not_simulated`, `no_price`, `untested` or `no_responses`.
+    /// Why there is no value: `not_simulated`, `no_price`, `untested`, `no_responses`, or
+    /// `overloaded`.
     missing: Option<&'static str>,
 }
 
@@ -224,6 +221,8 @@ struct DifferenceEntry<'a> {
     /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
     /// `identical`.
     verdict: &'static str,
+    /// The phase, as in `summary.csv`.
+    phase: String,
 }
 
 impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
@@ -246,6 +245,7 @@ impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
             ci_lo: difference.interval.map(|(lo, _)| lo),
             ci_hi: difference.interval.map(|(_, hi)| hi),
             verdict: row.verdict.name(),
+            phase: a.scope().phase_or_star(),
         }
     }
 }

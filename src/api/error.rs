@@ -42,6 +42,9 @@ pub enum Error {
     /// [`why`](crate::why()) before the fixes were tested.
     #[error("stopped before any results were available")]
     Stopped,
+    /// The text passed to [`Results::get`](crate::Results::get) selects no metric.
+    #[error("{0}")]
+    InvalidMetric(String),
     /// No estimate matches a query.
     #[error("the results have no estimate of `{metric}`{}", no_estimate_reason(.unmet))]
     NoEstimate {

@@ -5,7 +5,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use edgelag_experiment::Row;
+use edgelag_experiment::{Row, Scope};
 use edgelag_model::case::MetricKey;
 use edgelag_report::format_estimate;
 use edgelag_stats as stats;
@@ -42,8 +42,8 @@ pub struct Estimate {
     /// Number of operations, writes or other items behind it; in a sampled run, those that the
     /// sample stands for.
     pub n: u64,
-    /// `*` for the whole run; `before`, `during` or `after` for all faults and peaks together;
-    /// `during:NAME` and the like for one of several.
+    /// `before`, `during`, `recovery`, `after`, or `busiest_hour`; `during:NAME` or `recovery:NAME`
+    /// for one of several incidents; `*` for a value that has no phase.
     pub phase: String,
     /// The typed form of `op`, `metric` and `stat`, which selects the format.
     #[serde(skip)]
@@ -55,32 +55,41 @@ impl Estimate {
     pub fn interval(&self) -> Option<(f64, f64)> {
         self.ci_lo.zip(self.ci_hi)
     }
-}
 
-impl From<&Row> for Estimate {
-    fn from(row: &Row) -> Estimate {
+    pub(crate) fn new(
+        case: &str,
+        scope: &Scope,
+        measure: MetricKey,
+        estimate: stats::Estimate,
+    ) -> Estimate {
         let stats::Estimate {
             value,
             interval,
             trials,
             n,
-        } = row.estimate;
+        } = estimate;
         Estimate {
-            case: row.case.clone(),
-            namespace: row.scope().namespace_or_star().to_owned(),
-            location: row.scope().location_or_star().to_owned(),
-            op: row.op().name(),
-            metric: row.metric().name(),
-            stat: row.stat().name(),
-            unit: row.unit().name(),
+            case: case.to_owned(),
+            namespace: scope.namespace_or_star().to_owned(),
+            location: scope.location_or_star().to_owned(),
+            op: measure.op.name(),
+            metric: measure.name.name(),
+            stat: measure.stat.name(),
+            unit: measure.unit().name(),
             value,
             ci_lo: interval.map(|(low, _)| low),
             ci_hi: interval.map(|(_, high)| high),
             trials,
             n,
-            phase: row.scope().phase_or_star(),
-            measure: row.measure(),
+            phase: scope.phase_or_star(),
+            measure,
         }
+    }
+}
+
+impl From<&Row> for Estimate {
+    fn from(row: &Row) -> Estimate {
+        Estimate::new(&row.case, row.scope(), row.measure(), row.estimate)
     }
 }
 

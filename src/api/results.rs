@@ -7,13 +7,14 @@ use serde::ser::{Serialize, Serializer};
 
 use edgelag_experiment::{Decision, SolvedValue, Summary};
 use edgelag_report::{Bundle, Chart, ResultFile, ScenarioInput};
-use edgelag_scenario::Scenario;
+use edgelag_scenario::{Scenario, parse_selector};
 
 use crate::document::ResultsDocument;
+use crate::error::Error;
 use crate::estimate::Estimate;
 use crate::options::Options;
 use crate::pipeline::Findings;
-use crate::query::Query;
+use crate::query::{Query, look_up};
 use crate::threshold_check::ThresholdCheck;
 use crate::{Metric, Status};
 
@@ -75,9 +76,23 @@ impl Results {
         Query::new(&self.scenario.cases, self.summary(), metric)
     }
 
-    /// All estimates, in the order of `summary.csv`. Those of the whole run have the `phase` `*`.
+    /// Looks up a metric as a threshold names it, such as `write.p99` or
+    /// `stale_rate{location="FRA"}`. Returns one estimate for each case that has a value.
+    ///
+    /// # Errors
+    /// If `metric` is malformed, or names something that a case lacks.
+    pub fn get(&self, metric: &str) -> Result<Vec<Estimate>, Error> {
+        let mut estimates = Vec::new();
+        for case in &self.scenario.cases {
+            let selector = parse_selector(metric, case).map_err(Error::InvalidMetric)?;
+            estimates.extend(look_up(case, self.summary(), &selector));
+        }
+        Ok(estimates)
+    }
+
+    /// All estimates, in the order of `summary.csv`.
     pub fn estimates(&self) -> impl Iterator<Item = Estimate> + '_ {
-        self.summary().rows_with_phases().map(Estimate::from)
+        self.summary().reported_rows().map(Estimate::from)
     }
 
     /// The case names: sweep points or variants. A single case has an empty name.
@@ -168,7 +183,7 @@ impl fmt::Debug for Results {
         formatter
             .debug_struct("Results")
             .field("scenario", &self.name)
-            .field("estimates", &self.summary().rows_with_phases().count())
+            .field("estimates", &self.summary().reported_rows().count())
             .finish_non_exhaustive()
     }
 }

@@ -3,6 +3,7 @@
 mod curves;
 mod decision;
 mod faults;
+mod incidents;
 mod results;
 mod run;
 mod scope;
@@ -28,13 +29,13 @@ pub use decision::search::{
 pub use faults::Faults;
 pub use faults::intervals::fault_locations;
 pub use faults::intervals::{FaultInterval, fault_label};
-pub use faults::recovery::{Recovery, RecoveryMetric};
+pub use incidents::downtime::{Downtime, Outage};
 pub use results::{CaseRun, Results};
 pub use run::run;
 pub use scope::Scope;
 pub use summary::{
-    CaseSummary, FailureMetrics, Row, RowKey, ServerTimeline, Summary, TrialRows, summarize,
-    summarize_overall,
+    CaseSummary, FailureMetrics, Overload, Row, RowKey, ServerTimeline, Summary, TrialRows,
+    summarize, summarize_overall,
 };
 pub use trials::per_trial;
 pub use trials::{

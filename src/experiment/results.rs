@@ -4,11 +4,11 @@
 use rustc_hash::FxHashMap;
 
 use edgelag_base::parallel;
-use edgelag_model::case::Case;
+use edgelag_model::case::{Case, MetricKey};
 use edgelag_scenario::Scenario;
 use edgelag_sim::Execution;
 
-use crate::curves::{Curves, curves};
+use crate::curves::{Curves, reported_curves};
 use crate::decision::assessment::Assessment;
 use crate::decision::candidate::CaseResults;
 use crate::decision::checks::Check;
@@ -87,14 +87,16 @@ impl Results {
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
     /// the same metrics.
     pub fn from_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
-        // An unknown queue affects all results besides the summary, which omits single rows.
-        let emptied = outcome.unknown_queue().map(|_| outcome.emptied());
-        let known = emptied.as_ref().unwrap_or(outcome);
+        let case_summary = CaseSummary::new(outcome, failure_metrics);
+        let assessment = Assessment::new(outcome, &case_summary);
 
-        let (case_summary, mut curves) = parallel::join(
-            || CaseSummary::new(outcome, failure_metrics),
-            || curves(known),
-        );
+        // The summary omits single rows for an unknown or ever-growing queue, but no curve is
+        // valid.
+        let has_no_curves =
+            outcome.unknown_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
+        let emptied = has_no_curves.then(|| outcome.emptied());
+        let known = emptied.as_ref().unwrap_or(outcome);
+        let mut curves = reported_curves(known);
         if emptied.is_some() {
             // Rates over time would be zeros.
             for curves in &mut curves {
@@ -110,7 +112,7 @@ impl Results {
             summary,
             curves,
             faults: Faults::new(known),
-            assessments: vec![Assessment::new(outcome)],
+            assessments: vec![assessment],
         }
     }
 
@@ -166,7 +168,6 @@ impl Results {
         let labels = scenario.cases.iter().map(|case| case.label.as_str());
         let position_by_label: FxHashMap<&str, usize> = labels.zip(0..).collect();
         let mut curves = self.curves.chunk_by(|a, b| a.case == b.case);
-        let mut faults = self.faults.chunk_by(|a, b| a.case == b.case);
 
         let mut cases = Vec::new();
         for (summary, assessment) in self.summary.cases().iter().zip(&self.assessments) {
@@ -177,7 +178,6 @@ impl Results {
                 summary,
                 assessment,
                 curves: curves.next().unwrap_or_default(),
-                faults: faults.next().unwrap_or_default(),
             });
         }
         Decision::new(scenario, &cases)

@@ -91,6 +91,12 @@ impl Scope {
         }
     }
 
+    /// Replaces the phase. `None` selects the whole run.
+    #[must_use]
+    pub fn with_phase(self, phase: Option<Phase>) -> Scope {
+        Scope { phase, ..self }
+    }
+
     /// The phase; `None` for the whole run.
     pub fn phase(&self) -> Option<&Phase> {
         self.phase.as_ref()

@@ -148,7 +148,7 @@ pub(crate) fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<E
             Some(PercentileKey::At(share)) if measured.metric == MetricName::Latency.name() => {
                 latency_percentile(outcome, measured, share)
             }
-            _ => from_summary(&summary, measured)
+            _ => from_summary(outcome, &summary, measured)
                 .or_else(|| by_construction(outcome, &summary, measured)),
         }?;
 
@@ -165,9 +165,18 @@ fn kind_of(measured: &Observation) -> Option<OpKind> {
         .find(|op| op.name() == measured.operation)
 }
 
-fn from_summary(summary: &CaseSummary, measured: &Observation) -> Option<Estimate> {
+fn from_summary(
+    outcome: &CaseTrials,
+    summary: &CaseSummary,
+    measured: &Observation,
+) -> Option<Estimate> {
     let metric = MetricDefinition::from_name(measured.metric)?.id;
-    let names = [measured.operation, measured.metric, &measured.stat];
+    // Access logs report the status of the cache that the client talked to.
+    let operation = match metric {
+        MetricName::HitRatio => outcome.case.namespaces[0].first_tier().name(),
+        _ => measured.operation,
+    };
+    let names = [operation, measured.metric, &measured.stat];
 
     let row = summary.of_metric(metric).find(|row| {
         row.location().unwrap_or_default() == measured.location && row.measure().names() == names

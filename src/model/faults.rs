@@ -79,7 +79,7 @@ impl Schedule {
     pub fn fixed_period(&self) -> Option<Range<Time>> {
         match *self {
             Schedule::Always => Some(Time::ZERO..Time::END),
-            Schedule::At { from, until } => Some(from..until),
+            Schedule::At { from, until } => Some(from..until.min(Time::END)),
             Schedule::Drawn { .. } => None,
         }
     }
@@ -119,7 +119,10 @@ impl Fault {
     ) -> Vec<Occurrence> {
         // If a steady state ended at the end of the trial, the last operations would see it heal.
         let latest_end = match self.schedule {
-            Schedule::Always => busy.end,
+            Schedule::Always
+            | Schedule::At {
+                until: Time::NEVER, ..
+            } => busy.end,
             Schedule::At { .. } | Schedule::Drawn { .. } => trial_end,
         };
 

@@ -23,6 +23,7 @@ pub use load::{
     merged_toml_with_sources, values_of_preset,
 };
 pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
+pub use resolve::thresholds::parse_selector;
 pub use schema::schema;
 pub use start::TURNOVERS;
 pub use starter::starter_scenario;

@@ -8,7 +8,7 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, Spanned, Time};
 use edgelag_model::case::{Case, Population, Rounds};
 use edgelag_model::faults::Schedule;
-use edgelag_model::workload::{ArrivalProcess, ArrivalsSpec};
+use edgelag_model::workload::ArrivalsSpec;
 
 use crate::sampling::SAMPLED_ABOVE;
 use crate::sampling::queues::queues_look_known;
@@ -75,12 +75,7 @@ impl Times {
 /// longer ones, and can only be compared over the same time.
 pub(crate) fn has_timeline(case: &Case) -> bool {
     let has_trace = case.populations.iter().any(|it| it.trace.is_some());
-    has_trace || has_daily_pattern(case) || !case.fixed_incidents().is_empty()
-}
-
-fn has_daily_pattern(case: &Case) -> bool {
-    let mut streams = case.populations.iter().flat_map(|clients| &clients.streams);
-    streams.any(|stream| matches!(stream.process, ArrivalProcess::Daily { .. }))
+    has_trace || case.has_daily_curve() || case.has_incidents()
 }
 
 /// The warm-up that a case needs. Only traces need any; other clients start before time zero.
@@ -102,7 +97,7 @@ pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Duration
     }
 
     let mut end = end_of_incidents(case, file, warmup, scale);
-    if has_daily_pattern(case) {
+    if case.has_daily_curve() {
         end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
     } else if end == 0.0 {
         end = warmup + round_up(steady_duration(case, scale));

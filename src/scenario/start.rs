@@ -46,7 +46,8 @@ pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_4
 
 /// Sets the time at which the clients of each namespace begin, and which values exist then.
 pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
-    if start == StartSpec::Cold {
+    case.starts_cold = start == StartSpec::Cold;
+    if case.starts_cold {
         return;
     }
 

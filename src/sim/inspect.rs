@@ -79,9 +79,7 @@ pub fn run_with_weight(
     trial.garbage_collection = GarbageCollection::Never;
 
     // Like a sampled trial, it runs in order of time.
-    let mut observations = run_general(&trial, on_progress)?.expect("nothing is freed");
-    observations.conclude();
-    Ok(observations)
+    Ok(run_general(&trial, on_progress)?.expect("nothing is freed"))
 }
 
 /// The versions of a key at the end of a trial.

@@ -7,7 +7,7 @@ use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::price::CostItem;
 use edgelag_model::workload::OpKind;
 
-use crate::counters::{CompletedRead, NamespaceTally, weighted};
+use crate::counters::{CompletedRead, NamespaceTally, Segmented, weighted};
 use crate::group::ReplicaGroup;
 use crate::group::commits::Oracle;
 use crate::oracle::{CommitReader, ResponseSource, Verdict};
@@ -19,7 +19,7 @@ use crate::trial::value_sizes::ValueSizes;
 pub(crate) struct Meter<'a> {
     spec: &'a Namespace,
     sizes: &'a ValueSizes<'a>,
-    pub(crate) tally: NamespaceTally,
+    pub(crate) tally: Segmented<NamespaceTally>,
     /// Speeds up searches in the commits, if writes were simulated before reads.
     commit_reader: Option<CommitReader>,
     /// Whether a read has needed a freed commit, so that its verdict may be wrong.
@@ -63,17 +63,16 @@ impl<'a> Meter<'a> {
     /// Counts what only the final state of the replicas reveals.
     pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
         group.count_lost_writes(trial, &mut self.tally);
-        self.tally.lost_writes += self.tally.superseded.hits;
 
         if let Some(updates) = &group.commits.updates {
-            self.tally.updates_kept = updates.count_kept_updates();
+            self.tally.total.updates_kept = updates.count_kept_updates();
         }
         if let Some(kept) = group.count_kept_updates(trial) {
-            self.tally.updates_kept = kept;
+            self.tally.total.updates_kept = kept;
         }
     }
 
-    pub(crate) fn into_tally(mut self) -> NamespaceTally {
+    pub(crate) fn into_tally(mut self) -> Segmented<NamespaceTally> {
         self.tally.finish();
         self.tally
     }
@@ -122,9 +121,10 @@ impl<'a> Meter<'a> {
                     read.source,
                     ResponseSource::Hit | ResponseSource::Revalidating
                 );
-                self.count_bounded_edge_lookup(location, key, is_hit, read.weight);
+                self.count_bounded_edge_lookup(location, key, is_hit, read.since, read.weight);
             } else if read.source == ResponseSource::Fetched {
-                self.tally.local_fetches += read.weight;
+                self.tally
+                    .record(read.since, |tally| tally.local_fetches += read.weight);
             }
         }
 
@@ -135,6 +135,10 @@ impl<'a> Meter<'a> {
             verdict,
             is_absent: read.snapshot.is_not_found(),
             first_tier: self.spec.first_rules().map(|_| read.source),
+            is_from_cache: !matches!(
+                read.source,
+                ResponseSource::Fetched | ResponseSource::Coalesced
+            ) || read.snapshot.relayed_at > read.snapshot.read_at,
             cause: group.cause(key, read.source, read.snapshot, verdict),
             latency: (read.kind == OpKind::Read).then(|| read.at.since(read.since)),
             measured: read.measured,
@@ -144,20 +148,22 @@ impl<'a> Meter<'a> {
         verdict
     }
 
-    /// Counts what a measured read has returned: its siblings, its bytes, or "not found".
+    /// Counts what a measured read has returned: its siblings and its bytes.
     #[inline(always)]
     fn count_response(&mut self, group: &ReplicaGroup, key: KeyId, read: &CheckedRead) {
         if matches!(group.commits.oracle, Oracle::Merged(_))
             && matches!(self.spec.conflicts, ConflictsSpec::Siblings)
         {
             let siblings = group.replicas.siblings(read.snapshot.version);
-            self.tally.count_siblings(read.kind, siblings, read.weight);
+            self.tally.record(read.since, |tally| {
+                tally.count_siblings(read.kind, siblings, read.weight);
+            });
         }
 
-        self.tally.answered_bytes += weighted(self.bytes_answered(key, read.snapshot), read.weight);
-
-        if read.kind == OpKind::Read && read.snapshot.is_not_found() {
-            self.tally.not_found += read.weight;
+        if self.counts_response_bytes && !read.snapshot.is_not_found() {
+            let bytes = weighted(self.sizes.get(key).as_u64(), read.weight);
+            self.tally
+                .record(read.since, |tally| tally.answered_bytes += bytes);
         }
     }
 
@@ -168,6 +174,7 @@ impl<'a> Meter<'a> {
         location: LocationIx,
         key: KeyId,
         is_hit: bool,
+        now: Time,
         weight: u64,
     ) {
         if self.bounded_edges.get(location.index()) != Some(&true) {
@@ -175,35 +182,11 @@ impl<'a> Meter<'a> {
         }
 
         let bytes = self.sizes.get(key).as_u64();
-        self.tally
-            .bounded_cache(Tier::Edge as usize, location)
-            .count(bytes, is_hit, weight);
-    }
-
-    /// The size of a response to a client; 0 if it contains no value, or if the bytes of responses
-    /// are not counted.
-    #[inline]
-    fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
-        if self.counts_response_bytes && !snapshot.is_not_found() {
-            self.sizes.get(key).as_u64()
-        } else {
-            0
-        }
-    }
-
-    /// Counts a read that is sent to the replicas, and at a location if it is measured.
-    #[inline]
-    pub(crate) fn count_origin_request(
-        &mut self,
-        measured_at: Option<LocationIx>,
-        now: Time,
-        weight: u64,
-    ) {
-        self.tally.count_origin_request(now, weight);
-        if let Some(location) = measured_at {
-            self.tally
-                .count_measured_origin_request(location, now, weight);
-        }
+        self.tally.record(now, |tally| {
+            tally
+                .bounded_cache(Tier::Edge as usize, location)
+                .count(bytes, is_hit, weight);
+        });
     }
 
     /// Counts the replicas' response to a measured read of a location. Failures and "not found"
@@ -216,36 +199,48 @@ impl<'a> Meter<'a> {
         is_from_leader: bool,
         weight: u64,
     ) {
-        let routing = &mut self.tally.location(location).routing;
-        routing.at_primary.count_times(is_from_leader, weight);
+        let has_value = response.failure.is_none() && !response.version.is_absent();
+        let bytes = has_value.then(|| self.sizes.get(key).as_u64());
 
-        if response.failure.is_some() || response.version.is_absent() {
-            return;
-        }
+        self.tally.record(response.read_at, |tally| {
+            let counts = tally.location(location);
+            counts
+                .routing
+                .at_primary
+                .count_times(is_from_leader, weight);
 
-        let bytes = self.sizes.get(key).as_u64();
-        self.tally.location(location).origin_bytes += weighted(bytes, weight);
-        if let Some(price) = &self.spec.price {
-            self.tally.further_units.origin_requests +=
-                weighted(price.further_units(CostItem::OriginRequests, bytes), weight);
-        }
+            let Some(bytes) = bytes else { return };
+            counts.origin_bytes += weighted(bytes, weight);
+            if let Some(price) = &self.spec.price {
+                tally.further_units.origin_requests +=
+                    weighted(price.further_units(CostItem::OriginRequests, bytes), weight);
+            }
+        });
     }
 
     /// Counts the size of a billed write or delete.
-    pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool, weight: u64) {
+    pub(crate) fn count_written_value(
+        &mut self,
+        key: KeyId,
+        is_delete: bool,
+        now: Time,
+        weight: u64,
+    ) {
         let Some(price) = &self.spec.price else {
             return;
         };
 
         let bytes = self.sizes.get(key).as_u64();
-        if is_delete {
-            self.tally.further_units.deletes +=
-                weighted(price.further_units(CostItem::Deletes, bytes), weight);
-        } else {
-            self.tally.further_units.writes +=
-                weighted(price.further_units(CostItem::Writes, bytes), weight);
-            self.tally.written_bytes += weighted(bytes, weight);
-        }
+        self.tally.record(now, |tally| {
+            if is_delete {
+                tally.further_units.deletes +=
+                    weighted(price.further_units(CostItem::Deletes, bytes), weight);
+            } else {
+                tally.further_units.writes +=
+                    weighted(price.further_units(CostItem::Writes, bytes), weight);
+                tally.written_bytes += weighted(bytes, weight);
+            }
+        });
     }
 }
 
@@ -263,7 +258,7 @@ fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
 }
 
 /// A tally with room for every location that has clients or observers of the namespace.
-fn empty_tally(trial: &Trial, index: NamespaceIx) -> NamespaceTally {
+fn empty_tally(trial: &Trial, index: NamespaceIx) -> Segmented<NamespaceTally> {
     let case = trial.case;
     let spec = &case.namespaces[index];
     let measured_locations = case
@@ -273,12 +268,5 @@ fn empty_tally(trial: &Trial, index: NamespaceIx) -> NamespaceTally {
         .chain(&spec.visibility.readers)
         .copied();
 
-    let mut tally = NamespaceTally::new(case.locations.len(), measured_locations, case.duration);
-    if spec.has_faults {
-        tally.enable_fine_timeline();
-    }
-    if let Some(times) = &trial.phase_times {
-        tally.enable_phases(times);
-    }
-    tally
+    Segmented::for_namespace(case, &trial.grid, measured_locations)
 }

@@ -1,9 +1,10 @@
 //! Counts the polls of followers. Only a poll that finds a write is simulated, as a message of this
 //! write, so their number is computed from the timers and the faults.
 
-use edgelag_base::{NamespaceIx, ReplicaIx};
+use std::ops::Range;
+
+use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
 use edgelag_model::faults::Occurrence;
-use edgelag_model::replication::PollTimer;
 
 use crate::counters::Observations;
 use crate::trial::Trial;
@@ -23,33 +24,41 @@ pub(crate) fn count_polls_of_followers(trial: &Trial, observations: &mut Observa
         };
 
         let index = NamespaceIx::from_position(position);
-        let mut polls = 0;
-        for replica in namespace.placement.replicas() {
-            if Some(replica) != leader {
-                polls += u128::from(sources) * u128::from(rounds(trial, index, replica, timer));
+        let stream = trial.stream(namespace);
+        let tally = &mut observations.namespaces[position];
+        for follower in namespace
+            .placement
+            .replicas()
+            .filter(|&replica| Some(replica) != leader)
+        {
+            for uptime in uptimes(trial, index, follower) {
+                trial.grid.for_each_overlap(uptime.clone(), |bin, nanos| {
+                    let start = uptime.start.max(trial.grid.bin_times(bin).start);
+                    let rounds =
+                        timer.count(follower, stream, start..start + Duration::from_nanos(nanos));
+                    let polls = u128::from(sources) * u128::from(rounds);
+                    tally.record(start, |tally| {
+                        tally.polls += polls;
+                        tally.further_units.origin_requests += polls;
+                    });
+                });
             }
         }
-
-        let tally = &mut observations.namespaces[position];
-        tally.polls += polls;
-        tally.further_units.origin_requests += polls;
     }
 }
 
-/// How often the timer of a follower fires in the measured time while the follower is up.
-fn rounds(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx, timer: PollTimer) -> u64 {
-    let case = trial.case;
-    let stream = trial.stream(&case.namespaces[namespace]);
-
-    let mut count = 0;
-    let mut up_since = case.warmup;
+/// Returns the measured periods in which a follower is up.
+fn uptimes(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx) -> Vec<Range<Time>> {
+    let mut uptimes = Vec::new();
+    let mut up_since = trial.case.warmup;
     for outage in outages(trial, namespace, follower) {
-        if up_since < outage.from {
-            count += timer.count(follower, stream, up_since..outage.from);
-        }
+        uptimes.push(up_since..outage.from);
         up_since = up_since.max(outage.until);
     }
-    count + timer.count(follower, stream, up_since.min(case.duration)..case.duration)
+    uptimes.push(up_since..trial.case.duration);
+
+    uptimes.retain(|uptime| !uptime.is_empty());
+    uptimes
 }
 
 /// The periods in which a replica is down, sorted by start. They can overlap.

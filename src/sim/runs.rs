@@ -1,10 +1,10 @@
 //! Runs one trial: for its measurements, its history, or a trace of one key.
 
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
-use edgelag_model::case::{Case, WeightMeans};
+use edgelag_model::case::Case;
 use edgelag_model::price::CostItem;
 
-use crate::counters::{FaultPeriod, Observations, ThinTraffic};
+use crate::counters::{FaultPeriod, Observations};
 use crate::execution::Execution;
 use crate::faults::Faults;
 use crate::full_load::{self, settled_trial};
@@ -88,8 +88,6 @@ fn complete(
     observations: &mut Observations,
     on_progress: &OnProgress,
 ) -> Result<(), TrialError> {
-    conclude_thin_traffic(trial, observations);
-    observations.conclude();
     even_out_periods(trial, observations);
     measure_storage(trial, observations);
     polls::count_polls_of_followers(trial, observations);
@@ -97,28 +95,6 @@ fn complete(
         return Err(TrialError::Canceled);
     }
     Ok(())
-}
-
-/// Finds the longest outages in a sampled trial.
-fn conclude_thin_traffic(trial: &Trial, observations: &mut Observations) {
-    let Some(sample) = &trial.sample else {
-        return;
-    };
-
-    let cuts = sample.cuts();
-    let traffic = |means: WeightMeans| ThinTraffic {
-        cuts: &cuts,
-        measured: sample.plan.measured_span(),
-        weight: means.of_simulated,
-    };
-    for (tally, weights) in observations.namespaces.iter_mut().zip(&sample.plan.weights) {
-        if let Some(incidents) = &mut tally.incidents {
-            let of_reads = Some(traffic(weights.reads));
-            let of_writes = Some(traffic(weights.writes));
-            incidents.unanswered_reads.conclude(of_reads);
-            incidents.unanswered_writes.conclude(of_writes);
-        }
-    }
 }
 
 /// Spreads what a sample has counted in the window of each period over the whole period.
@@ -139,7 +115,11 @@ fn even_out_periods(trial: &Trial, observations: &mut Observations) {
     for periods in sample.plan.periods.chunks(together) {
         let (first, last) = (&periods[0], &periods[together - 1]);
         if first.weight > 1 {
-            observations.even_out(&(first.slices.start..last.slices.end), draw);
+            observations.even_out(
+                &(first.slices.start..last.slices.end),
+                &(first.times.start..last.times.end),
+                draw,
+            );
         }
     }
 }
@@ -191,7 +171,7 @@ pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead>
     let reader_count = question.from.len();
 
     // The observers of the case have no influence on the result.
-    world.observers = Some(Box::new(Observers::idle(case)));
+    world.observers = Some(Box::new(Observers::idle(&trial)));
     world.observe(|observers, _| observers.ask(question));
 
     let is_waiting = |world: &World| {
@@ -342,6 +322,6 @@ fn measure_storage(trial: &Trial, observations: &mut Observations) {
             continue;
         }
 
-        tally.stored_bytes = namespace.catalog.initial_bytes(trial.stream(namespace));
+        tally.total.stored_bytes = namespace.catalog.initial_bytes(trial.stream(namespace));
     }
 }

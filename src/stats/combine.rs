@@ -30,7 +30,12 @@ impl SampledEstimate {
     /// by trial, so the interval accounts for their correlation.
     #[must_use]
     pub fn plus(self, other: &SampledEstimate) -> SampledEstimate {
-        self.combined(other, |a, b| a + b).with_derived_interval()
+        let is_lower_bound = self.estimate.is_lower_bound() || other.estimate.is_lower_bound();
+        let mut sum = self.combined(other, |a, b| a + b).with_derived_interval();
+        if is_lower_bound {
+            sum.estimate = sum.estimate.into_lower_bound();
+        }
+        sum
     }
 
     /// Applies a linear function to both values, and to the deviations of each trial.
@@ -43,6 +48,11 @@ impl SampledEstimate {
             *deviation = linear(*deviation, of_other);
         }
 
+        self.variation.is_exact &= other.variation.is_exact;
+        self.variation.event_weight = self
+            .variation
+            .event_weight
+            .max(other.variation.event_weight);
         self.estimate.value = linear(self.estimate.value, other.estimate.value);
         self.estimate.n = self.estimate.n.saturating_add(other.estimate.n);
         self

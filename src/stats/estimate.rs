@@ -75,6 +75,18 @@ impl SampledEstimate {
         }
     }
 
+    /// Marks the value as known by derivation, which shrinks its interval to a point.
+    #[must_use]
+    pub fn into_exact(mut self) -> SampledEstimate {
+        self.variation = TrialVariation {
+            deviations: vec![0.0; self.variation.deviations.len()],
+            is_exact: true,
+            ..TrialVariation::default()
+        };
+        self.update_interval();
+        self
+    }
+
     /// Widens the interval, because the estimate is looked at in each of several interim analyses.
     /// The intervals of differences from this estimate become wider, too.
     #[must_use]
@@ -129,6 +141,7 @@ impl SampledEstimate {
 
         self.estimate = self.estimate.in_unit(size);
         self.variation.event_weight /= size;
+        self.variation.lower_bound = self.variation.lower_bound.map(|bound| bound / size);
         for deviation in &mut self.variation.deviations {
             *deviation /= size;
         }

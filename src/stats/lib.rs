@@ -6,6 +6,7 @@
 
 mod buckets;
 mod censored;
+mod change_point;
 mod combine;
 mod estimate;
 mod histogram;
@@ -23,6 +24,7 @@ mod variation;
 pub use buckets::{CountedValue, Resolution};
 pub(crate) use censored::CensoredQuantile;
 pub use censored::{CensoredDuration, sampled_censored};
+pub use change_point::{Baseline, Counts, constant_runs};
 pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
 pub use histogram::{Histogram, RunningQuantile};
 pub use interim::InterimAnalyses;
@@ -32,7 +34,7 @@ pub use portion::Portion;
 pub(crate) use quantile_interval::QuantileInterval;
 pub use quantiles::weighted_quantiles;
 pub use sparse::SparseHistogram;
-pub use variation::TrialVariation;
+pub use variation::{TrialVariation, jackknife_margin};
 
 /// The confidence level of all reported intervals.
 const CONFIDENCE: f64 = 0.95;

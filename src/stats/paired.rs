@@ -56,7 +56,9 @@ fn difference_interval(
     confidence: f64,
 ) -> Option<(f64, f64)> {
     if a.variation.deviations.is_empty() || b.variation.deviations.is_empty() {
-        return unpaired_interval(a, b, confidence);
+        let interval = unpaired_interval(a, b)?;
+        let is_same = outcomes == Outcomes::Identical && a.estimate == b.estimate;
+        return Some(if is_same { (0.0, 0.0) } else { interval });
     }
 
     let half_width = paired_half_width(&a.variation, &b.variation, confidence)?;
@@ -97,23 +99,11 @@ fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) ->
     Some(t * hypot(standard_error(&pairs), of_the_rest))
 }
 
-/// The interval of the difference between two quantiles of censored durations; `None` for other
-/// estimates.
-///
-/// Such quantiles have no value per trial, so their trials cannot be paired. The interval reaches
-/// from the smallest to the largest difference that the two separate intervals allow, which is
-/// conservative.
-fn unpaired_interval(
-    a: &SampledEstimate,
-    b: &SampledEstimate,
-    confidence: f64,
-) -> Option<(f64, f64)> {
-    if a.variation.censored.is_none() || b.variation.censored.is_none() {
-        return None;
-    }
-
-    let (a_low, a_high) = a.variation.interval(a.estimate.value, confidence)?;
-    let (b_low, b_high) = b.variation.interval(b.estimate.value, confidence)?;
+/// Returns the range of differences that two separate intervals allow. This conservative interval
+/// serves estimates that have no per-trial values to pair, such as downtime.
+fn unpaired_interval(a: &SampledEstimate, b: &SampledEstimate) -> Option<(f64, f64)> {
+    let (a_low, a_high) = a.estimate.interval?;
+    let (b_low, b_high) = b.estimate.interval?;
     Some((b_low - a_high, b_high - a_low))
 }
 

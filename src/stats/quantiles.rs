@@ -54,9 +54,11 @@ pub fn weighted_quantiles(
 
         let mut estimate =
             Estimate::without_interval(position.value(), trials.len(), distribution.count());
-        let variation = variation(&distribution, weight, share, &residuals);
+        let mut variation = variation(&distribution, weight, share, &residuals);
         if let Some(interval) = &variation.quantile {
             estimate.interval = interval.ends_at(CONFIDENCE);
+        } else if share > 0.5 {
+            variation.lower_bound = lower_bound(&distribution, weight, share);
         }
         estimates.push(SampledEstimate {
             estimate,
@@ -64,6 +66,28 @@ pub fn weighted_quantiles(
         });
     }
     estimates
+}
+
+/// Bounds a high quantile from below by the highest quantile that has an interval.
+///
+/// Fifty values can't locate the p99. But if half of them exceed 15 s, so does the p99.
+fn lower_bound(distribution: &PooledDistribution, weight: f64, share: f64) -> Option<f64> {
+    const LEVELS: [f64; 7] = [0.999, 0.99, 0.98, 0.95, 0.9, 0.75, 0.5];
+
+    let count = distribution.count() as f64 / weight;
+    let mut levels = LEVELS
+        .into_iter()
+        .filter(|&level| level < share && (1.0 - level) * count >= MIN_TAIL_VALUES);
+    levels.find_map(|level| {
+        let position = [distribution.locate(level)];
+        let residuals: Vec<f64> = distribution
+            .trials
+            .iter()
+            .map(|trial| trial.shares_up_to(&position)[0] - level * trial.weight)
+            .collect();
+        let interval = variation(distribution, weight, level, &residuals).quantile?;
+        interval.ends_at(CONFIDENCE).map(|(low, _)| low)
+    })
 }
 
 /// The variation of the quantile at `share`; empty if the trials allow no interval.

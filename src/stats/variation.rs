@@ -5,7 +5,7 @@ use statrs::function::beta::inv_beta_reg;
 use edgelag_base::math::pow;
 
 use super::sampling_distributions::{normal_quantile, student_t};
-use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
+use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
 
 /// With fewer events, their number is far from normal.
 const FEW_EVENTS: f64 = 10.0;
@@ -32,6 +32,10 @@ pub struct TrialVariation {
     pub(crate) quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
     pub(crate) censored: Option<CensoredQuantile>,
+    /// For a quantile that has too few values for an interval: a one-sided confidence bound.
+    pub lower_bound: Option<f64>,
+    /// Whether the value is known by derivation, so that it has no sampling error.
+    pub is_exact: bool,
 }
 
 /// How far the true value may lie from an estimate.
@@ -56,6 +60,9 @@ impl TrialVariation {
     /// quantity is negative, so the interval is cut off at 0.
     pub(crate) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
         let adjusted_confidence = self.analyses.adjust(confidence);
+        if self.is_exact {
+            return Some((value, value));
+        }
         if let Some(quantile) = &self.censored {
             return Some(quantile.interval(adjusted_confidence));
         }
@@ -256,6 +263,20 @@ fn binomial_bound(share: f64, chances: f64, confidence: f64) -> f64 {
     } else {
         1.0
     }
+}
+
+/// Returns the 95% margin of error of a statistic, given its value with each batch of trials left
+/// out in turn (Efron and Tibshirani, An Introduction to the Bootstrap, chapter 11).
+///
+/// Returns `None` with fewer than two batches.
+pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option<f64> {
+    let count = replicates.len() as f64;
+    let mean = replicates.iter().sum::<f64>() / count;
+    let deviations: Vec<f64> = replicates
+        .iter()
+        .map(|value| (count - 1.0) * (mean - value))
+        .collect();
+    half_width_of_mean(&deviations, analyses.adjust(CONFIDENCE))
 }
 
 #[cfg(test)]

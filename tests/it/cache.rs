@@ -63,6 +63,6 @@ fn the_summary_and_the_limits_see_the_ttl_that_was_set() {
     let folder = Folder::empty().file("s.toml", twenty_keys(caches, 0.5, 0.05, 60).text());
     let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(summary.contains("edge cache (TTL 10 min"), "{summary}");
+    assert!(summary.contains("edge cache: TTL 10 min"), "{summary}");
     assert!(!summary.contains("edge TTL of 30s"), "{summary}");
 }

@@ -20,7 +20,7 @@ use edgelag_test_support::snapshot::assert_text;
 use crate::edgelag::{Folder, TableRow};
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
-                      ci_lo,ci_hi,verdict";
+                      ci_lo,ci_hi,verdict,phase";
 
 /// The small scenario with variants.
 fn with(variants: &str) -> String {
@@ -191,7 +191,7 @@ fn verdicts_appear_in_text_tables_and_json() {
     let output = ran.stdout();
 
     for line in [
-        "Stale reads: 1.4% → never with strict\n",
+        "Stale reads: 1.4% → 0% with strict\n",
         "Run      4 trials of 22 s\n",
         "Report   results/q/report.html\n",
     ] {

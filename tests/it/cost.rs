@@ -49,7 +49,7 @@ fn costs_are_reported_and_compared() {
         .lines()
         .find(|row| row.contains(",*,*,cost,per_month,USD,"))
         .expect("it is compared");
-    assert!(row.ends_with(",b lower"), "{row}");
+    assert!(row.ends_with(",b lower,*"), "{row}");
 
     for chart in folder
         .names("out")

@@ -163,8 +163,9 @@ fn a_query_selects_a_phase() {
     ] {
         let results = run(text, &options).unwrap_or_else(|error| panic!("{error}"));
         let latency = results.metric(Metric::Latency).op(Op::Read).stat(Stat::P99);
-        let whole_run = latency.estimate().unwrap();
-        assert_eq!(whole_run.phase, "*");
+        let worst = latency.estimate().unwrap();
+        assert_eq!(worst, listed_read_p99(&results, &worst.phase));
+        assert_eq!(results.get("read.p99").unwrap(), [worst]);
 
         let before = latency.clone().phase(Stage::Before);
         assert_eq!(
@@ -302,6 +303,5 @@ fn the_library_selects_flows_by_their_client() {
         times.clone().of_client("deploy").estimate().unwrap().value,
         5.0,
     );
-    let error = times.estimate().unwrap_err().to_string();
-    assert!(error.contains("of_client"), "{error}");
+    assert_eq!(times.estimate().unwrap().namespace, "client.visitors");
 }

@@ -42,6 +42,7 @@ mod goldens;
 mod histories;
 /// Untrusted folders and files.
 mod hostile;
+mod incidents;
 /// The lessons of the playground.
 mod lessons;
 /// The public interface of the library.

@@ -67,7 +67,7 @@ fn the_longest_ttl_agrees_with_the_closed_form() {
 #[test]
 fn the_fewest_servers_are_exact() {
     let ran = run(QUEUE, "--minimize servers").exits(0);
-    let expected = "Fewest servers that pass: 9 8 fails: utilization (Washington) 75%";
+    let expected = "Fewest servers that pass: 9 8 fails: utilization in Washington 75%";
     assert!(summary(&ran).starts_with(expected), "{}", ran.stdout());
 }
 
@@ -98,8 +98,7 @@ fn each_variant_is_solved() {
 fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
     let upload = r#"require = ["flow_failures < 1%"]
         minimize = "after"
-        trials = 4
-        duration = "10min"
+duration = "10min"
         network.rtt.constant = "100ms"
         [namespace.files]
         keys = { count = 10_000_000, existing = 0 }

@@ -98,7 +98,9 @@ fn writes_that_a_wrong_clock_discards_are_lost_and_missed() {
 #[test]
 fn the_summary_begins_with_the_writes_that_a_wrong_clock_discards() {
     let summary = said(&wrong_clock("ahead = '2s'"), "run", "--trials 5");
-    assert_says(&summary, "Summary Lost writes: 12% (clock skew)");
+    // That's 12% of the 1,800 writes in a trial, and the losses go on until its end.
+    assert_says(&summary, "Summary ≥220 acknowledged writes are lost");
+    assert_says(&summary, "clock skew");
 }
 
 /// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.

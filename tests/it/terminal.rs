@@ -89,7 +89,10 @@ fn failures_come_before_stale_reads() {
     let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(text.contains("Summary\n  Write errors during"), "{text}");
+    assert!(
+        text.contains("Summary\n  With primary, writes are down"),
+        "{text}"
+    );
     assert_text(text, stored("terminal/two_variants"));
 }
 

@@ -54,7 +54,7 @@ fn names_from_tables_are_translated() {
         ("max staleness", "staleness.max"),
         ("monthly cost", "cost"),
         ("hit ratio", "hit_ratio"),
-        ("read errors (timeout)", "read.error_rate.timed_out"),
+        ("read errors due to timeout", "read.error_rate.timed_out"),
     ] {
         let said = refused(&format!("{name} < 5"));
         assert!(said.contains(&format!("use `{metric}`")), "{said}");
@@ -118,7 +118,7 @@ error: unknown label `loc`
 1 | require = ['latency{loc="SIN"}.p99 < 1s']
   |                     ^^^
   |
-  = help: labels are namespace, client, location, op and during
+  = help: labels are namespace, client, location, op, tier and during
 
 "#]],
     );
@@ -151,13 +151,13 @@ error: `stale_rate` is not reported for the operation `write`
     says(
         r#"recovery{location="SIN"}.p50 < 1s"#,
         str![[r#"
-error: `recovery` is reported only for all locations combined
- --> s.toml:1:31
+error: `recovery` has no statistic `p50`
+ --> s.toml:1:38
   |
 1 | require = ['recovery{location="SIN"}.p50 < 1s']
-  |                               ^^^^^
+  |                                      ^^^
   |
-  = help: remove `location`
+  = help: available statistics: per_incident
 
 "#]],
     );
@@ -268,7 +268,7 @@ fn thresholds_on_quantities_without_results() {
         "cost < 5 USD",
         r#"utilization{location="IAD"} < 50%"#,
         "recovery < 5s",
-        "upper_hit_ratio > 50%",
+        "hit_ratio{tier=upper} > 50%",
     ] {
         let folder = Folder::empty().file(
             "s.toml",

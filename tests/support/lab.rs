@@ -216,12 +216,18 @@ impl Finding {
             stations: outcome
                 .trials
                 .iter()
-                .map(|trial| trial.stations.clone())
+                .map(|trial| {
+                    trial
+                        .stations
+                        .iter()
+                        .map(|station| station.total.clone())
+                        .collect()
+                })
                 .collect(),
             tallies: outcome
                 .trials
                 .into_iter()
-                .map(|mut trial| trial.namespaces.remove(0))
+                .map(|mut trial| trial.namespaces.remove(0).total)
                 .collect(),
         }
     }

@@ -15,8 +15,8 @@ Examples:
   edgelag run my.toml --vary ttl=30s,60s,5min --require 'stale_rate < 1%' --minimize cost
 
 Exit codes:
-  0    success: a case passes (of several files without an objective, each one)
-  1    no case passes, or none is allowed by its system
+  0    success: every case passes (with an objective: the best one), or no thresholds
+  1    a case fails (with an objective: every case)
   2    an error in the arguments or the scenario
   3    inconclusive: a confidence interval contains a threshold's limit
   4    an I/O error

@@ -7,7 +7,6 @@ use edgelag_sim::counters::LocationTally;
 use edgelag_sim::oracle::Cause;
 
 use super::{CausePoint, StalestRead};
-use crate::trials::phases::PhaseTrials;
 use crate::trials::{EffectiveSample, per_trial};
 
 /// These causes need features that few scenarios have, so they are listed only if they occurred.
@@ -42,24 +41,11 @@ pub(super) fn everywhere(tallies: &[&LocationTally], sample: &EffectiveSample) -
         .collect()
 }
 
-/// The causes that occurred at one location.
-pub(super) fn of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
+/// The causes that occurred at one location or in one phase.
+pub(super) fn observed(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
     let mut points = everywhere(tallies, sample);
     points.retain(|point| point.count > 0);
     points
-}
-
-/// The causes that occurred in one phase, over all locations.
-pub(super) fn in_phase(phase: &PhaseTrials) -> Vec<CausePoint> {
-    let trials = per_trial(&phase.tallies, |tally| Counts {
-        by_cause: &tally.causes,
-        all: tally.outcomes(None, OpKind::Read).stale.of,
-    });
-    Cause::ALL
-        .into_iter()
-        .filter_map(|cause| point(cause, &trials, &phase.sample))
-        .filter(|point| point.count > 0)
-        .collect()
 }
 
 /// The stale read that came longest after the write that it missed.

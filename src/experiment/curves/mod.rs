@@ -9,14 +9,14 @@ mod staleness;
 mod timeline;
 mod visibility;
 
-use edgelag_model::case::{Phase, Unit};
+use edgelag_model::case::{Phase, Stage, Unit};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::NamespaceTally;
 use edgelag_sim::oracle::Cause;
 use edgelag_stats::Estimate;
 
+use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
-use crate::trials::phases::phase_trials;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 use propagation::Propagation;
 
@@ -29,6 +29,8 @@ pub struct Curves {
     pub namespace: String,
     /// The location; `None` for all together.
     pub location: Option<String>,
+    /// The phase that the distributions cover; `None` for the whole run.
+    pub phase: Option<Phase>,
     /// By operation: the latency in seconds (`estimate`) at a quantile (`at`).
     pub latency: Vec<(OpKind, Vec<CurvePoint>)>,
     /// The share of reads that are overdue by at most `at` seconds.
@@ -42,7 +44,7 @@ pub struct Curves {
     pub propagation: Vec<CurvePoint>,
     /// Stale reads by cause.
     pub causes: Vec<CausePoint>,
-    /// The same before, during and after faults and peaks; empty for single locations.
+    /// The same for each other phase; empty for single locations.
     pub causes_by_phase: Vec<(Phase, Vec<CausePoint>)>,
     /// `None` if no read was stale.
     pub(crate) stalest_read: Option<StalestRead>,
@@ -111,7 +113,7 @@ edgelag_base::named! {
     pub enum TimelineMetric {
         /// The share of answered reads that are stale.
         StaleRate = "stale_rate",
-        /// The share of the requests to edge caches that were answered from an entry.
+        /// The fraction of reads that any cache served.
         HitRatio = "hit_ratio",
         /// The mean latency of reads.
         ReadLatencyMean = "read.mean",
@@ -127,7 +129,7 @@ edgelag_base::named! {
         WriteErrorRate = "write.error_rate",
         /// Reads that reached the replicas, per second; only with faults or peaks.
         OriginRequests = "origin_requests",
-        /// The share of the time that the servers of a location were busy.
+        /// The load on a location's servers, averaged over at least a minute within its phase.
         Utilization = "utilization",
         /// The mean number of requests that waited for a server.
         QueueLength = "queue_length",
@@ -163,85 +165,122 @@ pub struct TimelinePoint {
     pub estimate: Estimate,
 }
 
-/// The curves of all namespaces of an outcome.
+/// Returns each namespace's curves over whole trials.
 pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
-    (0..outcome.case.namespaces.len())
-        .map(|index| CurveSource::new(outcome, index).everywhere())
-        .collect()
+    curves_in(outcome, &Phases::new(outcome), None)
+}
+
+/// Returns the curves that users see. With incidents, the distributions cover the time during them,
+/// because a mix of phases would depend on the trial length.
+pub(crate) fn reported_curves(outcome: &CaseTrials) -> Vec<Curves> {
+    let phases = Phases::new(outcome);
+    let during = phases
+        .has_incidents()
+        .then_some(Phase::for_all(Stage::During));
+    curves_in(outcome, &phases, during.as_ref())
+}
+
+fn curves_in(outcome: &CaseTrials, phases: &Phases, phase: Option<&Phase>) -> Vec<Curves> {
+    let period = PhaseTrials::new(outcome, phases, phase);
+    let mut all: Vec<Curves> = (0..outcome.case.namespaces.len())
+        .map(|index| CurveSource::new(&period, index).everywhere())
+        .collect();
+
+    for other in phases.iter().filter(|&other| Some(other) != phase) {
+        let period = PhaseTrials::new(outcome, phases, Some(other));
+        for (index, curves) in all.iter_mut().enumerate() {
+            let totals = per_trial(&period.trials().namespace_tallies(index), |tally| {
+                &tally.all
+            });
+            let sample = period.narrow(EffectiveSample::new(outcome, index));
+            curves
+                .causes_by_phase
+                .push((other.clone(), causes::observed(&totals, &sample)));
+        }
+    }
+    all
 }
 
 /// What all curves of a namespace are made from.
 struct CurveSource<'a> {
-    outcome: &'a CaseTrials<'a>,
+    period: &'a PhaseTrials<'a>,
     /// The position of the namespace in its case.
     index: usize,
-    tallies: Vec<&'a NamespaceTally>,
+    /// The counts of whole trials, which have the timelines.
+    whole: Vec<&'a NamespaceTally>,
+    /// The effective sample of whole trials.
     sample: EffectiveSample,
     propagation: Propagation,
 }
 
 impl<'a> CurveSource<'a> {
-    fn new(outcome: &'a CaseTrials<'a>, index: usize) -> CurveSource<'a> {
+    fn new(period: &'a PhaseTrials<'a>, index: usize) -> CurveSource<'a> {
         CurveSource {
-            outcome,
+            period,
             index,
-            tallies: outcome.namespace_tallies(index),
-            sample: EffectiveSample::new(outcome, index),
-            propagation: Propagation::new(outcome, index),
+            whole: period.whole.namespace_tallies(index),
+            sample: EffectiveSample::new(period.whole, index),
+            propagation: Propagation::new(period, index),
         }
     }
 
     /// The curves over all locations, which contain those of each.
     fn everywhere(&self) -> Curves {
-        let case = self.outcome.case;
+        let case = self.period.trials().case;
         let namespace = &case.namespaces[self.index];
-        let tallies = &self.tallies;
+        let tallies = &self.period.trials().namespace_tallies(self.index);
         let totals = per_trial(tallies, |tally| &tally.all);
-        let sample = &self.sample;
+        let sample = &self.period.narrow(self.sample);
 
-        let phases = phase_trials(self.outcome, self.index);
         let locations = (0..case.locations.len()).filter_map(|location| self.of_location(location));
 
         Curves {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
             location: None,
+            phase: self.period.phase.clone(),
             latency: latency::everywhere(&totals, sample),
             overdue: staleness::overdue_everywhere(tallies, sample),
             behind: staleness::behind_everywhere(&totals, sample),
             visibility: visibility::everywhere(namespace, tallies, sample),
             propagation: self.propagation.of_pairs(sample),
             causes: causes::everywhere(&totals, sample),
-            causes_by_phase: phases
-                .iter()
-                .map(|it| (it.phase.clone(), causes::in_phase(it)))
-                .collect(),
-            stalest_read: causes::stalest_read(&totals),
-            timeline: timeline::everywhere(tallies, sample),
+            causes_by_phase: Vec::new(),
+            stalest_read: causes::stalest_read(&per_trial(&self.whole, |tally| &tally.all)),
+            timeline: timeline::everywhere(&self.whole, &self.sample),
             locations: locations.collect(),
         }
     }
 
     /// The curves of the location at this position; `None` if nothing was counted there.
     fn of_location(&self, location: usize) -> Option<Curves> {
-        let case = self.outcome.case;
+        let case = self.period.trials().case;
         let namespace = &case.namespaces[self.index];
-        let tallies = self.outcome.location_tallies(self.index, location)?;
-        let sample = self.sample.at(&tallies);
+        let tallies = self
+            .period
+            .trials()
+            .location_tallies(self.index, location)?;
+        let whole = self.period.whole.location_tallies(self.index, location)?;
+        let sample = self.period.narrow(self.sample).at(&tallies);
 
         Some(Curves {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
             location: Some(case.locations[location].name.clone()),
+            phase: self.period.phase.clone(),
             latency: latency::of_location(&tallies, &sample),
             overdue: staleness::overdue_of_location(&tallies, &sample),
             behind: staleness::behind_of_location(&tallies, &sample),
             visibility: visibility::of_location(namespace, &tallies, &sample),
             propagation: self.propagation.of_location(location, &sample),
-            causes: causes::of_location(&tallies, &sample),
+            causes: causes::observed(&tallies, &sample),
             causes_by_phase: Vec::new(),
-            stalest_read: causes::stalest_read(&tallies),
-            timeline: timeline::of_location(&tallies, &self.tallies[0].timeline, &sample),
+            stalest_read: causes::stalest_read(&whole),
+            timeline: timeline::of_location(
+                &whole,
+                &self.whole[0].timeline,
+                &self.sample.at(&whole),
+            ),
             locations: Vec::new(),
         })
     }

@@ -9,7 +9,8 @@ use edgelag_stats::{Histogram, KaplanMeier, Resolution};
 
 use super::CurvePoint;
 use super::grid::grid;
-use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
+use crate::incidents::phases::PhaseTrials;
+use crate::trials::{EffectiveSample, LongestStale, per_trial};
 
 /// The distribution of `staleness` at each location of a case. If it is partly hidden, the curves
 /// count only what is known, and stay below 100%.
@@ -21,7 +22,8 @@ pub(super) struct Propagation {
 
 impl Propagation {
     /// For the namespace at this position.
-    pub(super) fn new(outcome: &CaseTrials, index: usize) -> Propagation {
+    pub(super) fn new(period: &PhaseTrials, index: usize) -> Propagation {
+        let outcome = period.whole;
         let case = outcome.case;
         let namespace = &case.namespaces[index];
         let anywhere = LongestStale::anywhere(outcome, NamespaceIx::from_position(index));
@@ -29,6 +31,7 @@ impl Propagation {
         let by_location = (0..case.locations.len()).map(|location| {
             let tallies = outcome.location_tallies(index, location)?;
             let longest = anywhere.at(case, namespace, &tallies);
+            let tallies = period.trials().location_tallies(index, location)?;
             Some(longest.distribution(&per_trial(&tallies, |tally| &tally.stale_times)))
         });
 

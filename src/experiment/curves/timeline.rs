@@ -28,7 +28,7 @@ pub(super) fn everywhere(
         .iter()
         .flatten()
         .any(|slice| slice.counts.failed() > 0);
-    let has_incidents = tallies.iter().any(|tally| tally.incidents.is_some());
+    let has_incidents = tallies.iter().any(|tally| tally.health.is_some());
     let sample = sample.during(1.0 / first.len() as f64);
 
     let mut points = Vec::new();
@@ -102,7 +102,7 @@ impl IntervalPoints<'_> {
         let stale_rate = self.sample.share(MetricName::StaleRate, &stale);
         self.add(TimelineMetric::StaleRate, stale_rate);
 
-        let hits = per_trial(reads, |slice| slice.first.as_pair());
+        let hits = per_trial(reads, |slice| slice.cached.as_pair());
         let hit_ratio = self.sample.share(MetricName::HitRatio, &hits);
         self.add(TimelineMetric::HitRatio, hit_ratio);
 

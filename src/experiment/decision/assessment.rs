@@ -8,8 +8,7 @@ use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};
 use super::metrics::{CaseMetrics, MetricValue, Missing};
-use super::overload::overloaded_servers;
-use crate::summary::CaseSummary;
+use crate::summary::{CaseSummary, Overload};
 use crate::trials::CaseTrials;
 
 /// What is known about one case for the choice among cases.
@@ -28,16 +27,16 @@ pub struct Assessment {
     pub objective_definition: Option<Objective>,
     /// The published limits of its systems that the case exceeds.
     pub exceeded_limits: Vec<ExceededLimit>,
-    /// The servers whose queue grows without bound, such as "the servers of `kv` in FRA".
-    pub overloaded: Option<String>,
+    /// The servers or link that can't keep up in the long run.
+    pub overloaded: Option<Overload>,
 }
 
 impl Assessment {
     /// Checks the thresholds of a case with these trials.
-    pub(crate) fn new(outcome: &CaseTrials) -> Assessment {
+    pub(crate) fn new(outcome: &CaseTrials, summary: &CaseSummary) -> Assessment {
         let case = outcome.case;
         if case.thresholds.is_empty() && case.objective.is_none() {
-            return Assessment::without_checks(outcome);
+            return Assessment::without_checks(outcome, summary);
         }
 
         let summary = CaseSummary::for_thresholds(outcome);
@@ -55,11 +54,11 @@ impl Assessment {
         Assessment {
             checks: checks.collect(),
             objective: objective.map(|it| worst_part(metrics.parts(&it.selection), it)),
-            ..Assessment::without_checks(outcome)
+            ..Assessment::without_checks(outcome, metrics.summary())
         }
     }
 
-    fn without_checks(outcome: &CaseTrials) -> Assessment {
+    fn without_checks(outcome: &CaseTrials, summary: &CaseSummary) -> Assessment {
         let case = outcome.case;
         Assessment {
             case: case.label.clone(),
@@ -68,7 +67,7 @@ impl Assessment {
             objective: None,
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
-            overloaded: overloaded_servers(outcome),
+            overloaded: summary.overload.clone(),
         }
     }
 

@@ -3,18 +3,13 @@
 use itertools::Itertools;
 
 use edgelag_model::case::{
-    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, OpLabel, Period, Reach,
-    Stat, UnknownQueue,
+    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Reach, Stat, UnknownQueue,
 };
 use edgelag_sim::oracle::Cause;
-use edgelag_stats::SampledEstimate;
 
 use super::assessment::Assessment;
 use super::metrics::{CaseMetrics, Lack, MetricValue, Missing};
 use crate::curves::Curves;
-use crate::faults::Faults;
-use crate::faults::latency::pooled_mean;
-use crate::faults::recovery::RecoveryMetric;
 use crate::scope::Scope;
 use crate::summary::CaseSummary;
 
@@ -30,8 +25,6 @@ pub struct CaseResults<'a> {
     /// One for each namespace.
     pub curves: &'a [Curves],
     pub(crate) assessment: &'a Assessment,
-    /// One for each namespace.
-    pub(crate) faults: &'a [Faults],
 }
 
 /// A case or, with `any_of` in a fault, all cases that stand or fall together. It has the worst of
@@ -138,51 +131,8 @@ impl<'a> CaseResults<'a> {
         CaseMetrics::new(self.case, self.summary)
     }
 
-    /// The mean latency at some locations, given by their canonical names. `overall` selects the
-    /// mean read or write latency of one namespace in one phase. `None` if that is unknown, or no such
-    /// request succeeded at these locations.
-    pub fn mean_latency_at(
-        &self,
-        overall: &MetricSelector,
-        locations: &[String],
-    ) -> Option<MetricValue> {
-        let scope = self.metrics().get(overall).ok()?.scope();
-        let faults = self
-            .faults
-            .iter()
-            .find(|it| scope.namespace() == Some(&it.namespace))?;
-
-        let measures = overall.metric.row_keys();
-        let parts = faults.latencies.iter().filter(|part| {
-            scope.phase() == Some(&part.phase)
-                && measures.iter().any(|it| it.op == OpLabel::Op(part.op))
-                && locations.contains(&part.location)
-        });
-        Some(MetricValue::new(pooled_mean(parts)?, &scope))
-    }
-
     fn value(&self, selection: &MetricSelector) -> Result<MetricValue, Missing> {
-        match &selection.period {
-            Period::Incident(fault) if selection.metric == MetricKey::RECOVERY => {
-                self.recovery_from(fault).ok_or(Missing::NotSimulated)
-            }
-            _ => self.metrics().get(selection),
-        }
-    }
-
-    /// The longest recovery of any namespace from one fault.
-    fn recovery_from(&self, fault: &str) -> Option<MetricValue> {
-        let mut values = Vec::new();
-        for faults in self.faults {
-            let longest = faults.recoveries.iter().find(|it| {
-                it.fault == fault && it.metric == RecoveryMetric::Time && it.stat == Stat::Max
-            });
-            values.extend(longest.map(|recovery| {
-                let sampled = SampledEstimate::without_variation(recovery.estimate);
-                MetricValue::new(sampled, &Scope::for_namespace(&faults.namespace))
-            }));
-        }
-        MetricValue::worst(values, |seconds| seconds)
+        self.metrics().get(selection)
     }
 
     fn main_cause(&self, selection: &MetricSelector, value: &MetricValue) -> Option<MainCause> {
@@ -190,7 +140,7 @@ impl<'a> CaseResults<'a> {
         let cause = match selection.metric {
             MetricKey::STALE_RATE => self.cause_of_stale_reads(&scope)?,
             MetricKey::MAX_STALENESS => self.cause_of_longest_staleness(value)?,
-            MetricKey::LOST_WRITES => self.cause_of_lost_writes(value),
+            MetricKey::LOST_WRITES | MetricKey::LOST_WRITE_RATE => self.cause_of_lost_writes(value),
             metric => {
                 let scopes = match &selection.locations {
                     LocationFilter::Side(codes) => {
@@ -218,8 +168,10 @@ impl<'a> CaseResults<'a> {
     fn cause_of_stale_reads(&self, scope: &Scope) -> Option<Cause> {
         let curves = self.curves_at(scope)?;
         let points = match scope.phase() {
-            Some(phase) => &curves.causes_by_phase.iter().find(|(it, _)| it == phase)?.1,
-            None => &curves.causes,
+            Some(phase) if Some(phase) != curves.phase.as_ref() => {
+                &curves.causes_by_phase.iter().find(|(it, _)| it == phase)?.1
+            }
+            _ => &curves.causes,
         };
         Some(points.iter().max_by_key(|point| point.count)?.cause)
     }
@@ -234,12 +186,14 @@ impl<'a> CaseResults<'a> {
     fn cause_of_lost_writes(&self, lost: &MetricValue) -> Cause {
         let measure = MetricKey {
             name: MetricName::SupersededWrites,
-            ..MetricKey::LOST_WRITES
+            ..MetricKey::LOST_WRITE_RATE
         };
         let mut namespaces = self.case.namespaces.iter();
         let namespace = namespaces.find(|it| lost.namespace.as_ref() == Some(&it.name));
-        match self.summary.get(&lost.scope(), measure) {
-            Some(superseded) if superseded.estimate.value > lost.value() / 2.0 => Cause::WrongClock,
+        let scope = lost.scope().with_phase(None);
+        let rate = |key| self.summary.get(&scope, key).map(|row| row.estimate.value);
+        match rate(measure).zip(rate(MetricKey::LOST_WRITE_RATE)) {
+            Some((superseded, all)) if superseded > all / 2.0 => Cause::WrongClock,
             _ if namespace.is_some_and(|it| it.policy.promotes()) => Cause::Promotion,
             _ => Cause::LostWrite,
         }

@@ -53,8 +53,7 @@ impl Doubt {
 /// How one case does against one threshold.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the metric that it applies to. If the threshold names no period, this has the
-    /// one with the worst status.
+    /// The limit, and the metric that it applies to.
     pub threshold: Threshold,
     /// The metric. Of several namespaces or locations, it is that of the worst status.
     pub value: Result<MetricValue, Missing>,
@@ -68,26 +67,9 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks a threshold. Unless it names a period, it must hold before, during and after each
-    /// incident.
+    /// Checks the threshold in each namespace, location, and phase that it selects, and returns the
+    /// worst result.
     pub(super) fn new(threshold: &Threshold, metrics: &CaseMetrics) -> Check {
-        let mut worst = Check::in_period(threshold, metrics);
-        for period in metrics.periods_to_check(&threshold.selection) {
-            let mut threshold = threshold.clone();
-            threshold.selection.period = period;
-            let check = Check::in_period(&threshold, metrics);
-            // An incident can begin with the trial, or last until its end.
-            let has_value = check.value.is_ok() || check.value == Err(Missing::NoResponses);
-            if has_value && check.status != Status::Pass && check.by_gravity(&worst).is_gt() {
-                worst = check;
-            }
-        }
-        worst
-    }
-
-    /// Checks the threshold in each namespace, location and incident that it selects, and returns
-    /// the worst result.
-    fn in_period(threshold: &Threshold, metrics: &CaseMetrics) -> Check {
         let mut parts = metrics.parts(&threshold.selection);
         if threshold.selection.metric.is_maximum() && !threshold.operator.sets_minimum() {
             parts = greatest_maximum(parts);
@@ -121,6 +103,7 @@ impl Check {
                 decide(threshold, value),
                 share_of_limit(threshold, value.value()),
             ),
+            Err(Missing::Overloaded) => (Ok(Status::Fail), f64::INFINITY),
             Err(missing) => (Err(Doubt::NoValue(*missing)), f64::INFINITY),
         };
         Check {
@@ -171,7 +154,10 @@ fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, Doubt> {
     let (low, high) = match value.estimate.interval {
         Some(interval) => interval,
         None if is_maximum => (value.value(), f64::INFINITY),
-        None => return Err(Doubt::TooFewSamples),
+        None => (
+            value.variation.lower_bound.ok_or(Doubt::TooFewSamples)?,
+            f64::INFINITY,
+        ),
     };
     match (threshold.allows(low), threshold.allows(high)) {
         (true, true) => Ok(Status::Pass),

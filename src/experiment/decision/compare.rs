@@ -81,9 +81,11 @@ pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
     let Some((first, others)) = sides.split_first() else {
         return Comparison { rows };
     };
-    let first_rows = summary
+    let first_rows: Vec<&Row> = summary
         .case(&first.case.label)
-        .map_or(&[][..], CaseSummary::rows);
+        .into_iter()
+        .flat_map(CaseSummary::reported_rows)
+        .collect();
     for other in others {
         let are_same_runs = first.fingerprint == other.fingerprint;
         let outcomes = if are_same_runs {
@@ -91,8 +93,11 @@ pub(crate) fn compare_sides(sides: &[Side], summary: &Summary) -> Comparison {
         } else {
             Outcomes::MayDiffer
         };
-        for a in first_rows {
-            let Some(b) = summary.get(&other.case.label, a.scope(), a.measure()) else {
+        for &a in &first_rows {
+            let Some(b) = summary
+                .case(&other.case.label)
+                .and_then(|case| case.reported(a.scope(), a.measure()))
+            else {
                 continue;
             };
             let difference = difference(&a.sampled(), &b.sampled(), outcomes);

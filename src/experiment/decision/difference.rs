@@ -9,11 +9,14 @@ use super::rounding::RESOLUTION;
 /// Two values differ only if their gap exceeds this share of the smaller one.
 const MIN_GAP: f64 = 0.05;
 
-/// The one rule for whether two cases differ: the interval of their difference excludes zero, and
-/// the gap exceeds 5%.
+/// Returns true if two values clearly differ: their gap exceeds 5%, and either their intervals
+/// don't overlap or the interval of their difference excludes zero.
 pub fn are_different(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> bool {
     let (low, high) = difference_range(metric, a, b);
-    (low > 0.0 || high < 0.0) && has_gap(metric, a.value(), b.value())
+    let ((a_low, a_high), (b_low, b_high)) =
+        (plausible_range(metric, a), plausible_range(metric, b));
+    let are_disjoint = a_high < b_low || b_high < a_low;
+    (low > 0.0 || high < 0.0 || are_disjoint) && has_gap(metric, a.value(), b.value())
 }
 
 /// Whether more trials may show that two values differ, although they do not so far.
@@ -26,14 +29,15 @@ pub(super) fn may_differ(metric: MetricKey, a: &MetricValue, b: &MetricValue) ->
         && (may_have_gap(low) || may_have_gap(high))
 }
 
-/// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in pairs.
-/// Values that have none for each trial, such as maxima, are compared by their own intervals.
+/// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in
+/// pairs. Values that have none for each trial, such as maxima, are compared by their own
+/// intervals.
 fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
     /// With fewer, the trials can agree on a rare event by chance.
     const MANY_TRIALS: u32 = 10;
 
-    // The bound on unseen events is far above any rare share, so it would make a cure tie with a case
-    // that has stale reads in every trial.
+    // The bound on unseen events is far above any rare share, so it would make a cure tie with a
+    // case that has stale reads in every trial.
     let mut sampled = [a.sampled(), b.sampled()];
     let has_many_trials = a.estimate.trials.min(b.estimate.trials) >= MANY_TRIALS;
     if has_many_trials && a.value() != b.value() {

@@ -1,18 +1,15 @@
 //! The metrics of a case, computed from the rows of its summary.
 
-use std::borrow::Cow;
-
 use indexmap::IndexMap;
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Better, Case, Combine, Flow, Incident, Independent, LocationFilter, MetricKey, MetricName,
-    MetricSelector, OpLabel, Period, Phase, Stage, Stat,
+    Better, Case, Combine, Coverage, Flow, Independent, LocationFilter, MetricKey, MetricName,
+    MetricSelector, OpLabel, Period, Phase, Stage, Stat, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
 
-use super::unseen_time::unseen_seconds;
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, Row};
 
@@ -54,6 +51,8 @@ pub enum Missing {
     Untested(Lack),
     /// The metric describes successful operations or flows, and there were none.
     NoResponses,
+    /// A queue grows without bound, so the value would depend only on the trial length.
+    Overloaded,
 }
 
 /// What a run lacks to test a metric.
@@ -69,8 +68,8 @@ pub enum Lack {
     Provocation,
     /// None of the operations that the metric describes was measured during a fault or a peak.
     Incident,
-    /// The threshold must hold during incidents, but it has values only for the whole run.
-    Phases,
+    /// Incidents take up the whole trial, so no normal operation was measured.
+    SteadyState,
     /// The metric depends on a queue that the sample can't reproduce.
     Queue,
 }
@@ -83,6 +82,7 @@ impl Missing {
             Missing::NoPrice => "no_price",
             Missing::Untested(_) => "untested",
             Missing::NoResponses => "no_responses",
+            Missing::Overloaded => "overloaded",
         }
     }
 
@@ -105,9 +105,9 @@ impl MetricValue {
         let estimate = sampled.estimate;
         MetricValue {
             estimate,
-            variation: sampled.variation,
             is_at_least: estimate.is_lower_bound(),
-            is_guaranteed: false,
+            is_guaranteed: sampled.variation.is_exact,
+            variation: sampled.variation,
             namespace: scope.namespace().map(str::to_owned),
             flow: scope.flow().map(str::to_owned),
             location: scope.location().map(str::to_owned),
@@ -148,15 +148,6 @@ impl MetricValue {
         let unseen = bound - self.value();
         self.estimate.interval = Some((self.value(), bound));
         self.is_at_least = unseen > NOTABLE_SECONDS.max(NOTABLE_SHARE * self.value());
-        self
-    }
-
-    /// The same value as a fact, and not an estimate.
-    fn guaranteed(mut self) -> MetricValue {
-        self.estimate.interval = Some((self.value(), self.value()));
-        self.variation.independent_chances = None;
-        self.is_at_least = false;
-        self.is_guaranteed = true;
         self
     }
 
@@ -210,39 +201,16 @@ impl MetricValue {
 pub struct CaseMetrics<'a> {
     case: &'a Case,
     summary: &'a CaseSummary,
-    /// Whether the case has faults at fixed times, or peaks. Random faults do not count: how much
-    /// of the time they take is a part of the result.
-    has_incidents: bool,
-    /// The incidents of the case, if they are known already.
-    incidents: Option<&'a CaseIncidents>,
-}
-
-/// The incidents of a case. Finding them reads all its clients.
-#[derive(Clone, Debug)]
-struct CaseIncidents {
-    all: Vec<Incident>,
-    /// See [`incident_phases`].
-    phases: Vec<Phase>,
-}
-
-impl CaseIncidents {
-    fn new(case: &Case) -> CaseIncidents {
-        CaseIncidents {
-            all: case.incidents(),
-            phases: incident_phases(case),
-        }
-    }
 }
 
 impl<'a> CaseMetrics<'a> {
     /// The metrics of `case`, whose estimates are in `summary`.
     pub fn new(case: &'a Case, summary: &'a CaseSummary) -> CaseMetrics<'a> {
-        CaseMetrics {
-            case,
-            summary,
-            has_incidents: !case.fixed_incidents().is_empty(),
-            incidents: None,
-        }
+        CaseMetrics { case, summary }
+    }
+
+    pub(super) fn summary(&self) -> &'a CaseSummary {
+        self.summary
     }
 
     /// The case that they describe.
@@ -317,23 +285,19 @@ impl<'a> CaseMetrics<'a> {
     /// The metric in each selected namespace, location and phase; at least one part. Those to which
     /// the metric does not apply are left out, unless it applies to none.
     pub(super) fn parts(&self, selection: &MetricSelector) -> Vec<MetricPart> {
+        if self.summary.is_invalid(selection.metric) {
+            return vec![Err(Missing::Overloaded)];
+        }
         if let Some(queue) = &self.summary.unknown_queue
             && queue.affects(selection.metric)
         {
             return vec![Err(Missing::Untested(Lack::Queue))];
         }
 
-        // Otherwise each namespace would look for them.
-        let incidents = self.incidents();
-        let metrics = CaseMetrics {
-            incidents: Some(&incidents),
-            ..*self
-        };
-
         let mut parts = Vec::new();
-        for phase in metrics.phases_of(selection) {
-            for location in metrics.locations_of(selection) {
-                parts.extend(metrics.parts_at(selection, location, phase.as_ref()));
+        for phase in self.phases_of(selection) {
+            for location in self.locations_of(selection) {
+                parts.extend(self.parts_at(selection, location, phase.as_ref()));
             }
         }
 
@@ -375,71 +339,29 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// The selected phases; `None` stands for the whole run.
+    /// Returns the selected phases, where `None` is the whole run.
     fn phases_of(&self, selection: &MetricSelector) -> Vec<Option<Phase>> {
+        let metric = selection.metric;
+        let has_phases = metric.coverage() == Coverage::Phase;
         let phase = match &selection.period {
-            Period::Usual => return self.usual_phases(selection),
-            Period::WholeRun => None,
-            Period::Before => Some(Phase::for_all(Stage::Before)),
-            Period::During => Some(Phase::for_all(Stage::During)),
-            Period::After => Some(Phase::for_all(Stage::After)),
-            Period::Incident(name) => match self.case.phase(Stage::During, name) {
-                Ok(phase) => Some(phase),
-                Err(_) => return Vec::new(),
-            },
+            Period::Worst if metric.is_time_average() => return self.summary.judged_phases.clone(),
+            Period::Normal if has_phases => return vec![self.summary.normal_phase.clone()],
+            Period::Worst | Period::Normal => return vec![None],
+            Period::Phase(Phase {
+                incident: Some(name),
+                stage,
+            }) => self.case.phase(*stage, name).ok(),
+            Period::Phase(phase) => Some(phase.clone()),
         };
-        vec![phase]
-    }
 
-    /// The periods in which a threshold on a metric must hold, besides the whole run: before,
-    /// during and after each incident. Empty if the selection names a period, or has values only
-    /// for the whole run.
-    pub(super) fn periods_to_check(&self, selection: &MetricSelector) -> Vec<Period> {
-        if !self.has_incidents || selection.period != Period::Usual || !selection.has_phases() {
-            return Vec::new();
+        match phase {
+            Some(phase) if metric.coverage() != Coverage::Incident => vec![Some(phase)],
+            // The worst value per incident is stored without a phase.
+            Some(phase) if phase.stage == Stage::During => {
+                vec![phase.incident.is_some().then_some(phase)]
+            }
+            _ => Vec::new(),
         }
-
-        let mut periods = vec![Period::WholeRun, Period::Before, Period::After];
-        for phase in &self.incidents().phases {
-            periods.push(
-                phase
-                    .incident
-                    .clone()
-                    .map_or(Period::During, Period::Incident),
-            );
-        }
-        periods
-    }
-
-    /// Whether a threshold on the selection must hold during incidents, but only the whole run is
-    /// known.
-    pub(super) fn lacks_phases(&self, selection: &MetricSelector) -> bool {
-        self.has_incidents
-            && selection.period == Period::Usual
-            && selection.metric.is_diluted_by_calm()
-            && !selection.has_phases()
-    }
-
-    fn incidents(&self) -> Cow<'a, CaseIncidents> {
-        match self.incidents {
-            Some(known) => Cow::Borrowed(known),
-            None => Cow::Owned(CaseIncidents::new(self.case)),
-        }
-    }
-
-    /// Each incident by itself: in all of them together, a long peak would dilute a short outage.
-    fn usual_phases(&self, selection: &MetricSelector) -> Vec<Option<Phase>> {
-        let mut phases = Vec::new();
-        if self.has_incidents && selection.is_taken_during_incidents() {
-            phases.clone_from(&self.incidents().phases);
-        }
-
-        // An incident that ends in the warm-up has no rows.
-        phases.retain(|phase| self.has_operations_in(phase));
-        if phases.is_empty() {
-            return vec![None];
-        }
-        phases.into_iter().map(Some).collect()
     }
 
     pub(super) fn has_operations_in(&self, phase: &Phase) -> bool {
@@ -479,7 +401,7 @@ impl<'a> CaseMetrics<'a> {
                 continue;
             }
             let scope = narrowed(Scope::for_namespace(&namespace.name), location, phase);
-            parts.extend(self.parts_of_namespace(
+            parts.extend(self.estimates_of_namespace(
                 metric,
                 NamespaceIx::from_position(position),
                 &scope,
@@ -492,21 +414,6 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    fn parts_of_namespace(
-        &self,
-        metric: MetricKey,
-        index: NamespaceIx,
-        scope: &Scope,
-    ) -> Vec<MetricPart> {
-        let is_ruled_out = self.case.rules_out(index, metric);
-        let parts = self
-            .estimates_of_namespace(metric, index, scope)
-            .into_iter();
-        parts
-            .map(|part| guaranteed_if(part, is_ruled_out))
-            .collect()
-    }
-
     fn estimates_of_namespace(
         &self,
         metric: MetricKey,
@@ -515,16 +422,13 @@ impl<'a> CaseMetrics<'a> {
     ) -> Vec<MetricPart> {
         match metric.definition().combine {
             Combine::Sum => vec![total(self.values_of_rows(metric, scope))],
-            Combine::Pooled if metric.stat.is_rate() => vec![self.failed(metric, scope)],
+            Combine::Pooled if metric.stat.is_rate() => vec![self.failed(metric, index, scope)],
             // Percentiles can't be pooled after the fact, so a mix of operations has its own row.
             Combine::Pooled => match self.row(scope, metric) {
                 Some(row) => vec![Ok(MetricValue::new(row.sampled(), scope))],
                 None => self.values_of_rows(metric, scope),
             },
             Combine::Worst if metric == MetricKey::MAX_STALENESS => self.longest_staleness(scope),
-            Combine::Worst if metric.name == MetricName::LongestOutage => {
-                self.unanswered_times(metric, index, scope)
-            }
             Combine::Worst => self.values_of_rows(metric, scope),
         }
     }
@@ -538,26 +442,6 @@ impl<'a> CaseMetrics<'a> {
             time.bounded_by(bound)
         };
         parts.map(|part| part.map(with_bound)).collect()
-    }
-
-    /// The outages, with what rare operations may have left unseen.
-    fn unanswered_times(
-        &self,
-        metric: MetricKey,
-        index: NamespaceIx,
-        scope: &Scope,
-    ) -> Vec<MetricPart> {
-        let incidents = &self.incidents().all;
-        let mut parts = self.values_of_rows(metric, scope);
-        for (part, measure) in parts.iter_mut().zip(metric.row_keys()) {
-            if let Ok(time) = part
-                && !time.is_at_least
-            {
-                let unseen = unseen_seconds(self.case, incidents, index, measure, &time.estimate);
-                *time = time.clone().bounded_by(time.range().1 + unseen);
-            }
-        }
-        parts
     }
 
     /// The metric at each station of a location that works for a selected namespace.
@@ -592,11 +476,7 @@ impl<'a> CaseMetrics<'a> {
     /// One part for each measure of the metric.
     fn values_of_rows(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
-        for mut measure in metric.row_keys() {
-            // A phase has only its mean load.
-            if metric == MetricKey::PEAK_UTILIZATION && scope.phase().is_some() {
-                measure.stat = Stat::Rate;
-            }
+        for measure in metric.row_keys() {
             parts.push(match self.row(scope, measure) {
                 Some(row) if row.estimate.value == 0.0 && self.lacks_writes(scope, measure) => {
                     Err(Missing::Untested(Lack::Writes))
@@ -609,14 +489,22 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// The share of the metric's operations that got no response.
-    fn failed(&self, metric: MetricKey, scope: &Scope) -> MetricPart {
+    fn failed(&self, metric: MetricKey, index: NamespaceIx, scope: &Scope) -> MetricPart {
         let failed = metric
             .row_keys()
             .into_iter()
             .filter_map(|measure| self.error_rate(scope, measure))
             .reduce(|all, next| all.pooled_with(&next))
             .ok_or_else(|| self.why_no_operations(scope, &metric.row_keys()))?;
-        Ok(MetricValue::new(failed, scope))
+        let is_exact = failed.estimate.value == 0.0 && self.case.rules_out(index, metric);
+        Ok(MetricValue::new(
+            if is_exact {
+                failed.into_exact()
+            } else {
+                failed
+            },
+            scope,
+        ))
     }
 
     fn error_rate(&self, scope: &Scope, measure: MetricKey) -> Option<SampledEstimate> {
@@ -637,12 +525,28 @@ impl<'a> CaseMetrics<'a> {
     }
 
     fn why_no_row(&self, scope: &Scope, measure: MetricKey) -> Missing {
+        let whole_run = scope.clone().with_phase(None);
         match (measure.name, measure.op) {
+            (MetricName::Cost, OpLabel::All)
+                if self
+                    .case
+                    .namespaces
+                    .iter()
+                    .all(|namespace| namespace.price.is_some()) =>
+            {
+                Missing::Untested(Lack::SteadyState)
+            }
             (MetricName::Cost, OpLabel::All) => Missing::NoPrice,
             _ if measure.definition().tested_by.needs_hazards() => {
                 Missing::Untested(Lack::Provocation)
             }
-            (_, OpLabel::Op(kind)) if self.has_no_responses(scope, kind) => Missing::NoResponses,
+            (_, OpLabel::Op(kind))
+                if self.has_no_responses(scope, kind)
+                    && (self.has_no_responses(&whole_run, kind)
+                        || self.row(&whole_run, measure).is_some()) =>
+            {
+                Missing::NoResponses
+            }
             (MetricName::Staleness, _) if measure.stat == Stat::Max => {
                 if self.lacks_writes(scope, measure) {
                     Missing::Untested(Lack::Writes)
@@ -650,23 +554,37 @@ impl<'a> CaseMetrics<'a> {
                     Missing::Untested(Lack::Provocation)
                 }
             }
-            (MetricName::StaleRate, _) => self.why_no_operations(scope, &[measure]),
+            (MetricName::Staleness | MetricName::TVisibility, _)
+                if WRITE_KINDS
+                    .iter()
+                    .any(|&kind| self.has_no_responses(scope, kind)) =>
+            {
+                Missing::NotSimulated
+            }
+            (
+                MetricName::StaleRate
+                | MetricName::Latency
+                | MetricName::Staleness
+                | MetricName::TVisibility,
+                _,
+            ) => self.why_no_operations(scope, &[measure]),
             _ => Missing::NotSimulated,
         }
     }
 
     /// Tells operations that the case does not have from those that only missed an incident.
     fn why_no_operations(&self, scope: &Scope, measures: &[MetricKey]) -> Missing {
-        let (Some(namespace), Some(phase)) = (scope.namespace(), scope.phase()) else {
+        let Some(phase) = scope.phase() else {
             return Missing::NotSimulated;
         };
 
-        let whole_run = Scope::for_namespace(namespace);
+        let whole_run = scope.clone().with_phase(None);
         let occurs = |&measure: &MetricKey| match measure.name {
             MetricName::ErrorRate => self.error_rate(&whole_run, measure).is_some(),
             _ => self.row(&whole_run, measure).is_some(),
         };
-        if phase.stage == Stage::During && measures.iter().any(occurs) {
+        if matches!(phase.stage, Stage::During | Stage::BusiestHour) && measures.iter().any(occurs)
+        {
             Missing::Untested(Lack::Incident)
         } else {
             Missing::NotSimulated
@@ -738,9 +656,7 @@ impl CaseMetrics<'_> {
         if row.estimate.value == 0.0 && self.lacks_changes(metric, &flow.name) {
             return Err(Missing::Untested(Lack::Changes));
         }
-        let is_ruled_out =
-            metric.counts_failed_flows() && self.case.rules_out_failures(flow, metric.stat);
-        guaranteed_if(Ok(MetricValue::new(row.sampled(), scope)), is_ruled_out)
+        Ok(MetricValue::new(row.sampled(), scope))
     }
 
     /// Whether the metric depends on changes, and none has put the flows of a client to the test.
@@ -764,34 +680,18 @@ impl CaseMetrics<'_> {
             }
             MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,
             MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
-            MetricName::FlowRetries | MetricName::FlowTime => Missing::NoResponses,
+            MetricName::FlowRetries | MetricName::FlowTime
+                if self.row(scope, MetricKey::FLOW_FAILURES).is_some() =>
+            {
+                Missing::NoResponses
+            }
             _ if !has_row(metric) => Missing::Untested(Lack::Provocation),
-            _ if is_during => Missing::Untested(Lack::Incident),
+            _ if is_during && self.row(&scope.clone().with_phase(None), metric).is_some() => {
+                Missing::Untested(Lack::Incident)
+            }
             _ => Missing::NotSimulated,
         }
     }
-}
-
-/// Marks a zero as exact if the configuration rules out anything else.
-fn guaranteed_if(part: MetricPart, is_ruled_out: bool) -> MetricPart {
-    match part {
-        Ok(value) if is_ruled_out && value.value() == 0.0 => Ok(value.guaranteed()),
-        other => other,
-    }
-}
-
-/// The phase during each incident at fixed times.
-fn incident_phases(case: &Case) -> Vec<Phase> {
-    let mut phases = Vec::new();
-    for name in case.fixed_incidents() {
-        // Of very many incidents, only all together have rows.
-        let Ok(phase) = case.phase(Stage::During, &name) else {
-            phases.push(Phase::for_all(Stage::During));
-            break;
-        };
-        phases.push(phase);
-    }
-    phases
 }
 
 fn narrowed(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>) -> Scope {
@@ -844,6 +744,8 @@ fn total(parts: Vec<MetricPart>) -> MetricPart {
         };
 
         let sum = total.sampled().plus(&value.sampled());
+        total.is_at_least |= value.is_at_least;
+        total.is_guaranteed &= value.is_guaranteed;
         total.estimate = sum.estimate;
         total.variation = sum.variation;
         if total.namespace != value.namespace {

@@ -1,5 +1,5 @@
-//! What follows from the estimates: the values of metrics, checks of thresholds, which cases need more
-//! trials, and which case is the best. All of it is data; `report` puts it into words.
+//! What follows from the estimates: the values of metrics, checks of thresholds, which cases need
+//! more trials, and which case is the best. All of it is data; `report` puts it into words.
 
 pub(crate) mod assessment;
 pub(crate) mod candidate;
@@ -8,10 +8,8 @@ pub(crate) mod compare;
 pub(crate) mod conclusion;
 pub(crate) mod difference;
 pub(crate) mod metrics;
-mod overload;
 pub(crate) mod placement;
 pub(crate) mod rounding;
 pub(crate) mod rounds;
 pub(crate) mod search;
-mod unseen_time;
 pub(crate) mod untested;

@@ -4,7 +4,7 @@
 //! case. Merely narrowing its main metrics is worth only a part of the budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{MetricKey, MetricSelector, Tail, Threshold, Unit};
+use edgelag_model::case::{Coverage, MetricKey, MetricSelector, Stage, Tail, Threshold, Unit};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
@@ -17,7 +17,8 @@ use crate::trials::CaseTrials;
 
 /// The metrics that every summary leads with. The median latency is left out: it is either precise
 /// at once, or it lies between the latencies of two locations, where no number of trials helps.
-const MAIN_METRICS: [MetricKey; 3] = [
+const MAIN_METRICS: [MetricKey; 4] = [
+    MetricKey::DOWNTIME,
     MetricKey::FLOW_FAILURES,
     MetricKey::STALE_RATE,
     MetricKey::READ_P99,
@@ -182,6 +183,19 @@ fn focus_on_objective(standings: &[Standing], needs: &mut [Need]) {
 fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {
     let mut values = metrics.parts(selection).into_iter().flatten();
     values.all(|value| {
+        // Summaries lead with the incident, and more trials can't sharpen a lower bound or a zero
+        // time.
+        let is_secondary = value
+            .phase
+            .as_ref()
+            .is_some_and(|phase| phase.stage != Stage::During);
+        if is_secondary
+            || value.is_at_least
+            || (value.value() == 0.0 && selection.metric.coverage() == Coverage::Incident)
+        {
+            return true;
+        }
+
         let Some((low, high)) = value.estimate.interval else {
             return false;
         };

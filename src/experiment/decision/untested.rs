@@ -2,7 +2,7 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Incident, MetricKey, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
+    Coverage, Incident, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
 };
 use edgelag_model::workload::OpKind;
 
@@ -34,19 +34,29 @@ pub(super) fn lack(
         return Some(Lack::Changes);
     }
 
-    let is_untested = |incident: &Incident| {
-        let is_needed = match incident.timing {
-            Timing::Fixed(_) => selection.period == Period::Usual && is_about_incidents(metric),
-            // The intervals of shares allow for random faults that did not occur.
-            Timing::Random => metric.unit() == Unit::Seconds,
-        };
-        is_needed && !is_measured(&incident.name, metrics)
+    let case = metrics.case();
+    let names = case
+        .timed_incidents()
+        .into_iter()
+        .map(|incident| incident.name)
+        .collect::<Vec<_>>();
+    let is_untested = |incident: &Incident| match incident.timing {
+        Timing::Fixed(_) if names.contains(&incident.name) => !is_measured(&incident.name, metrics),
+        // It lies outside the measured time, unless it spans all of it.
+        Timing::Fixed(_) => !incident
+            .periods()
+            .iter()
+            .any(|period| period.end > case.warmup),
+        Timing::Constant => false,
+        // The intervals of rates allow for random faults that never struck, but not those of times.
+        Timing::Random => {
+            metric.unit() == Unit::Seconds
+                && !metrics.summary().observed_faults.contains(&incident.name)
+        }
     };
-    let incidents = metrics.case().incidents();
-    if incidents.iter().any(is_untested) {
-        return Some(Lack::Incident);
-    }
-    metrics.lacks_phases(selection).then_some(Lack::Phases)
+
+    let covers_incidents = selection.period == Period::Worst && metric.coverage() != Coverage::Case;
+    (covers_incidents && case.incidents().iter().any(is_untested)).then_some(Lack::Incident)
 }
 
 fn namespace_of<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&'a Namespace> {
@@ -73,16 +83,4 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
     // Of very many incidents, only all together have rows.
     let phase = metrics.case().phase(Stage::During, incident);
     metrics.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
-}
-
-/// Whether a threshold for this metric asks what faults and peaks do, if a case has any.
-fn is_about_incidents(metric: MetricKey) -> bool {
-    metric.has_phases()
-        || matches!(
-            metric.name,
-            MetricName::LostWrites
-                | MetricName::LongestOutage
-                | MetricName::QueueRejections
-                | MetricName::Staleness
-        )
 }

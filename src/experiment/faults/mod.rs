@@ -1,16 +1,11 @@
-//! Faults in the results: when they occur, and the recovery.
+//! Faults in the results: when and where they occur.
 
-mod baseline;
 pub(crate) mod intervals;
-pub(crate) mod latency;
-pub(crate) mod recovery;
 
 use edgelag_base::NamespaceIx;
 
 use crate::trials::CaseTrials;
 use intervals::{FaultInterval, fault_intervals};
-use latency::{LatencySums, latency_sums};
-use recovery::{Recovery, recoveries};
 
 /// The faults that affect one namespace in one case.
 #[derive(Clone, Debug)]
@@ -21,9 +16,6 @@ pub struct Faults {
     pub namespace: String,
     /// When each fault occurs.
     pub intervals: Vec<FaultInterval>,
-    /// The recovery from each fault.
-    pub recoveries: Vec<Recovery>,
-    pub(crate) latencies: Vec<LatencySums>,
 }
 
 impl Faults {
@@ -35,8 +27,6 @@ impl Faults {
                 case: outcome.case.label.clone(),
                 namespace: namespace.name.clone(),
                 intervals: fault_intervals(outcome, NamespaceIx::from_position(position)),
-                recoveries: recoveries(outcome, position),
-                latencies: latency_sums(outcome, position),
             });
         }
         all

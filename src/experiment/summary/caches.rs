@@ -1,24 +1,24 @@
 //! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
 
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Case, MetricKey, MetricName, Namespace, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{BoundedCacheTally, LocationTally, Merge, NamespaceTally};
 
-use super::scope_table::{ScopeTable, per_second};
-use crate::trials::{peaks, per_trial};
+use super::scope_table::ScopeTable;
+use crate::trials::per_trial;
 
 /// Adds the hit ratio of each tier, and the reads that no tier answered.
-pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
+pub(super) fn add_hits(table: &mut ScopeTable, namespace: &Namespace, tallies: &[&LocationTally]) {
     let has_reads = tallies.iter().any(|tally| {
-        tally.op(OpKind::Read).checked.reads > 0 || tally.op(OpKind::Update).checked.reads > 0
+        tally.op(OpKind::Read).started() > 0 || tally.op(OpKind::Update).checked.reads > 0
     });
     if !has_reads {
         return;
     }
 
-    let first = per_trial(tallies, |tally| (tally.first.hits, tally.first.requests));
-    table.add_share(MetricKey::HIT_RATIO, &first);
+    let served = per_trial(tallies, |tally| (tally.cache_hits, tally.first.requests));
+    table.add_share(MetricKey::HIT_RATIO, &served);
 
     let coalesced = per_trial(tallies, |tally| {
         (tally.first.coalesced, tally.first.requests)
@@ -28,19 +28,20 @@ pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
         &coalesced,
     );
 
-    let edge = per_trial(tallies, |tally| {
-        (tally.later_edge.hits, tally.later_edge.requests)
-    });
-    table.add_share(
-        MetricKey::rate(OpKind::Read, MetricName::EdgeHitRatio),
-        &edge,
-    );
-
-    let upper = per_trial(tallies, |tally| (tally.upper.hits, tally.upper.requests));
-    table.add_share(
-        MetricKey::rate(OpKind::Read, MetricName::UpperHitRatio),
-        &upper,
-    );
+    for tier in Tier::ALL
+        .into_iter()
+        .filter(|&tier| namespace.tier(tier).is_some())
+    {
+        let hits = per_trial(tallies, |tally| {
+            let counts = match tier {
+                _ if tier == namespace.first_tier() => tally.first,
+                Tier::Upper => tally.upper,
+                Tier::Local | Tier::Edge => tally.later_edge,
+            };
+            (counts.hits, counts.requests)
+        });
+        table.add_share(MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier)), &hits);
+    }
 
     let requests = per_trial(tallies, |tally| tally.origin_requests);
     table.add_per_second(
@@ -52,28 +53,6 @@ pub(super) fn add_hits(table: &mut ScopeTable, tallies: &[&LocationTally]) {
     table.add_per_second(
         MetricKey::rate(OpKind::Read, MetricName::OriginBytes),
         &bytes,
-    );
-}
-
-/// Adds the requests to the replicas in the busiest slice of the timeline after the warm-up.
-pub(super) fn add_origin_peak(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let Some(first) = tallies.first() else {
-        return;
-    };
-    let slice_seconds = first.timeline.width().as_secs_f64();
-    let warmup = table.case().warmup.as_secs_f64();
-
-    let slices: Vec<Vec<u64>> = per_trial(tallies, |tally| {
-        let measured = tally.timeline.iter().filter(|slice| slice.from >= warmup);
-        measured.map(|slice| slice.counts.origin).collect()
-    });
-    let Some(peaks) = peaks(&slices, table.weight_of(OpLabel::READ)) else {
-        return;
-    };
-
-    table.add(
-        MetricKey::rate(OpKind::Read, MetricName::OriginPeak),
-        per_second(&peaks, slice_seconds),
     );
 }
 

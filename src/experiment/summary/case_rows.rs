@@ -2,7 +2,7 @@
 //! counted.
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::Namespace;
+use edgelag_model::case::{MetricName, Namespace};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally};
 use edgelag_stats::Resolution;
@@ -11,73 +11,67 @@ use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::Row;
 use super::scope_table::ScopeTable;
 use super::{
-    caches, conflicts, cost, durations, failures, flows, incidents, routing, servers, sessions,
-    staleness, time_stale,
+    caches, conflicts, cost, durations, failures, flows, routing, servers, sessions, staleness,
+    time_stale,
 };
+use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, LongestStale, per_trial};
 
 /// The scopes that get rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Detail {
-    /// Only all locations together, over the whole run.
+    /// Only all locations together, in each phase.
     Overall,
-    /// Also each single location, and each phase.
+    /// Also each single location and each station.
     Full,
 }
 
-/// The estimates from all trials of `outcome` together, without those that an unknown queue
-/// affects. Those of phases come last.
+/// Returns the rows of whole trials, followed by those of each phase.
 pub(super) fn case_rows(
     outcome: &CaseTrials,
+    phases: &Phases,
     failure_metrics: &FailureMetrics,
     detail: Detail,
 ) -> Vec<Row> {
-    let mut rows = measured_rows(outcome, failure_metrics, detail);
-    if let Some(queue) = outcome.unknown_queue() {
-        rows.retain(|row| !queue.affects(row.measure()));
-    }
+    let rows_in = |phase| {
+        period_rows(
+            &PhaseTrials::new(outcome, phases, phase),
+            failure_metrics,
+            detail,
+        )
+    };
+
+    let mut rows = rows_in(None);
+    rows.extend(cost::rows(outcome, phases));
+    rows.extend(phases.iter().flat_map(|phase| rows_in(Some(phase))));
     rows
 }
 
-fn measured_rows(
-    outcome: &CaseTrials,
-    failure_metrics: &FailureMetrics,
-    detail: Detail,
-) -> Vec<Row> {
+fn period_rows(period: &PhaseTrials, failure_metrics: &FailureMetrics, detail: Detail) -> Vec<Row> {
+    let case = period.whole.case;
     let mut rows = Vec::new();
-
-    for index in 0..outcome.case.namespaces.len() {
-        let namespace = NamespaceTrials::new(outcome, index, failure_metrics);
+    for index in 0..case.namespaces.len() {
+        let namespace = NamespaceTrials::new(period, index, failure_metrics);
         rows.extend(namespace.overall_rows());
-
         if detail == Detail::Full {
-            for location in 0..outcome.case.locations.len() {
+            for location in 0..case.locations.len() {
                 rows.extend(namespace.location_rows(location));
             }
         }
     }
 
-    rows.extend(cost::rows_of_all_namespaces(outcome));
-    rows.extend(flows::overall_rows(outcome));
-    if detail == Detail::Overall {
-        return rows;
+    rows.extend(flows::overall_rows(period));
+    if detail == Detail::Full {
+        rows.extend(flows::location_rows(period));
+        rows.extend(servers::rows(period));
     }
-    rows.extend(flows::location_rows(outcome));
-    rows.extend(servers::rows(outcome));
-
-    for (index, namespace) in outcome.case.namespaces.iter().enumerate() {
-        let reported = failure_metrics.of_namespace(&namespace.name);
-        rows.extend(incidents::phase_rows(outcome, index, reported));
-    }
-    rows.extend(flows::phase_rows(outcome));
-    rows.extend(servers::phase_rows(outcome));
     rows
 }
 
 /// What all rows of a namespace are made from.
 struct NamespaceTrials<'a> {
-    outcome: &'a CaseTrials<'a>,
+    period: &'a PhaseTrials<'a>,
     /// The position of the namespace in its case.
     index: usize,
     namespace: &'a Namespace,
@@ -89,33 +83,34 @@ struct NamespaceTrials<'a> {
 
 impl<'a> NamespaceTrials<'a> {
     fn new(
-        outcome: &'a CaseTrials<'a>,
+        period: &'a PhaseTrials<'a>,
         index: usize,
         failure_metrics: &FailureMetrics,
     ) -> NamespaceTrials<'a> {
+        let outcome = period.whole;
         let namespace = &outcome.case.namespaces[index];
         NamespaceTrials {
-            outcome,
+            period,
             index,
             namespace,
-            tallies: outcome.namespace_tallies(index),
+            tallies: period.trials().namespace_tallies(index),
             failures: failure_metrics.of_namespace(&namespace.name),
-            sample: EffectiveSample::new(outcome, index),
+            sample: period.narrow(EffectiveSample::new(outcome, index)),
             longest_stale: LongestStale::anywhere(outcome, NamespaceIx::from_position(index)),
         }
     }
 
     /// The rows over all locations.
     fn overall_rows(&self) -> Vec<Row> {
-        let case = self.outcome.case;
+        let case = self.period.trials().case;
         let tallies = &self.tallies;
         let scope = Scope::for_namespace(&self.namespace.name);
-        let mut table = ScopeTable::new(case, scope, self.sample);
+        let mut table =
+            ScopeTable::new(self.period.trials(), self.period.scope(scope), self.sample);
 
         self.add_common_rows(&mut table, &per_trial(tallies, |tally| &tally.all), None);
 
         staleness::add_not_found(&mut table, tallies);
-        caches::add_origin_peak(&mut table, tallies);
         if self.namespace.polls() {
             caches::add_polls(&mut table, tallies);
         }
@@ -123,27 +118,27 @@ impl<'a> NamespaceTrials<'a> {
         caches::add_purges(&mut table, tallies);
         conflicts::add_increments_kept(&mut table, tallies);
         conflicts::add_superseded_writes(&mut table, tallies);
-        time_stale::add_visibility(&mut table, tallies);
+        time_stale::add_visibility(&mut table, tallies, self.longest_stale);
         if case.tests_for_lost_writes(self.namespace) {
             failures::add_lost_writes(&mut table, tallies);
         }
-        cost::add_cost(&mut table, self.outcome, self.index);
-        failures::add_recovery(&mut table, self.outcome, self.index);
-        incidents::add_failed_after(&mut table, tallies, self.failures);
-        incidents::add_longest_outage(&mut table, tallies);
 
         table.into_rows()
     }
 
     /// The rows of the location at this position.
     fn location_rows(&self, location: usize) -> Vec<Row> {
-        let Some(tallies) = self.outcome.location_tallies(self.index, location) else {
+        let Some(tallies) = self.period.trials().location_tallies(self.index, location) else {
             return Vec::new();
         };
 
-        let case = self.outcome.case;
+        let case = self.period.trials().case;
         let scope = Scope::for_namespace(&self.namespace.name).at(&case.locations[location].name);
-        let mut table = ScopeTable::new(case, scope, self.sample.at(&tallies));
+        let mut table = ScopeTable::new(
+            self.period.trials(),
+            self.period.scope(scope),
+            self.sample.at(&tallies),
+        );
 
         self.add_common_rows(&mut table, &tallies, Some(location));
         table.into_rows()
@@ -173,10 +168,10 @@ impl<'a> NamespaceTrials<'a> {
         durations::add_latency_of_all_writes(table, tallies, |tally, op| &tally.op(op).latency);
         self.add_staleness_window(table, tallies, location);
         conflicts::add_updates(table, self.namespace, tallies);
-        caches::add_hits(table, tallies);
+        caches::add_hits(table, self.namespace, tallies);
         routing::add_routing(table, NamespaceIx::from_position(self.index), tallies);
         sessions::add_violations(table, tallies);
-        caches::add_capacity(table, self.outcome.case, &self.tallies, location);
+        caches::add_capacity(table, self.period.trials().case, &self.tallies, location);
     }
 
     fn add_staleness_window(
@@ -185,7 +180,7 @@ impl<'a> NamespaceTrials<'a> {
         tallies: &[&LocationTally],
         location: Option<usize>,
     ) {
-        let case = self.outcome.case;
+        let case = self.period.trials().case;
         let anywhere = self.longest_stale;
 
         // Without writes, 0 s would say nothing about the system.
@@ -194,11 +189,32 @@ impl<'a> NamespaceTrials<'a> {
             return;
         }
 
-        if location.is_some() {
-            let longest = anywhere.at(case, self.namespace, tallies);
-            time_stale::add_staleness_window(table, tallies, longest, Resolution::Coarse);
+        let (longest, resolution) = match location {
+            Some(position) => {
+                let whole = self
+                    .period
+                    .whole
+                    .location_tallies(self.index, position)
+                    .unwrap_or_default();
+                (
+                    anywhere.at(case, self.namespace, &whole),
+                    Resolution::Coarse,
+                )
+            }
+            None => (anywhere, Resolution::Fine),
+        };
+        let maximum = if self.period.phase.is_some() {
+            longest.in_phase(self.namespace, tallies)
         } else {
-            time_stale::add_staleness_window(table, tallies, anywhere, Resolution::Fine);
-        }
+            longest
+        };
+        time_stale::add_max_staleness(table, tallies, maximum);
+        time_stale::add_windows(
+            table,
+            MetricName::Staleness,
+            &per_trial(tallies, |tally| &tally.stale_times),
+            longest,
+            resolution,
+        );
     }
 }

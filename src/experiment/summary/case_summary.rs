@@ -1,13 +1,19 @@
 //! The estimates of one case, with an index.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_model::case::{MetricKey, MetricName, Phase, RowSelection, UnknownQueue};
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{MetricKey, MetricName, Phase, UnknownQueue};
+use edgelag_stats::SampledEstimate;
 
 use super::case_rows::{Detail, case_rows};
 use super::failures::FailureMetrics;
+use super::incidents;
+use super::overload::{Overload, find_overload};
 use super::row::Row;
 use super::servers::{ServerTimeline, server_timelines};
+use crate::incidents::downtime::Outage;
+use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::CaseTrials;
 
@@ -22,6 +28,15 @@ pub struct CaseSummary {
     pub trials: Vec<TrialRows>,
     /// The queue because of which rows are missing, if any.
     pub(crate) unknown_queue: Option<UnknownQueue>,
+    /// The downtime of each namespace in each incident.
+    pub outages: Vec<Outage>,
+    pub(crate) overload: Option<Overload>,
+    /// The names of the faults that struck in any trial after the warm-up.
+    pub(crate) observed_faults: FxHashSet<String>,
+    /// The phases in which thresholds must hold, where `None` is the whole run.
+    pub judged_phases: Vec<Option<Phase>>,
+    /// The phase that shows normal operation. `None` if the case has no incidents.
+    pub normal_phase: Option<Phase>,
     /// First the rows of the whole run, then those of phases.
     rows: Vec<Row>,
     whole_run_count: usize,
@@ -42,18 +57,22 @@ impl CaseSummary {
     /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
     /// of them report the same metrics.
     pub fn new(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
-        let rows = all_rows(outcome, failure_metrics);
+        let phases = Phases::new(outcome);
         CaseSummary {
-            server_timelines: server_timelines(outcome),
-            ..CaseSummary::from_rows(outcome, rows)
+            server_timelines: server_timelines(outcome, &phases),
+            ..CaseSummary::build(outcome, &phases, failure_metrics, Detail::Full)
         }
     }
 
     /// Only the rows, for thresholds and objectives. They contain all failure metrics, so a failure
     /// that never occurred has the value 0.
     pub(crate) fn for_thresholds(outcome: &CaseTrials) -> CaseSummary {
-        let rows = all_rows(outcome, &FailureMetrics::all_of(outcome.case));
-        CaseSummary::from_rows(outcome, rows)
+        CaseSummary::build(
+            outcome,
+            &Phases::new(outcome),
+            &FailureMetrics::all_of(outcome.case),
+            Detail::Full,
+        )
     }
 
     /// Only the rows over all locations.
@@ -61,11 +80,32 @@ impl CaseSummary {
         outcome: &CaseTrials,
         failure_metrics: &FailureMetrics,
     ) -> CaseSummary {
-        let rows = case_rows(outcome, failure_metrics, Detail::Overall);
-        CaseSummary::from_rows(outcome, rows)
+        CaseSummary::build(
+            outcome,
+            &Phases::new(outcome),
+            failure_metrics,
+            Detail::Overall,
+        )
     }
 
-    fn from_rows(outcome: &CaseTrials, rows: Vec<Row>) -> CaseSummary {
+    fn build(
+        outcome: &CaseTrials,
+        phases: &Phases,
+        failure_metrics: &FailureMetrics,
+        detail: Detail,
+    ) -> CaseSummary {
+        let mut rows = case_rows(outcome, phases, failure_metrics, detail);
+        let (per_incident, outages) = match detail {
+            Detail::Full => incidents::rows(outcome, phases),
+            Detail::Overall => Default::default(),
+        };
+        rows.extend(per_incident);
+        rows.sort_by_key(|row| row.scope().phase().is_some());
+        if let Some(queue) = outcome.unknown_queue() {
+            rows.retain(|row| !queue.affects(row.measure()));
+        }
+        finish_intervals(&mut rows, outcome);
+
         let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =
             FxHashMap::default();
         let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
@@ -83,6 +123,11 @@ impl CaseSummary {
         CaseSummary {
             label: outcome.case.label.clone(),
             unknown_queue: outcome.unknown_queue().cloned(),
+            outages,
+            observed_faults: observed_faults(outcome),
+            overload: find_overload(outcome, phases),
+            judged_phases: phases.judged(),
+            normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),
             trials: Vec::new(),
             whole_run_count: rows.partition_point(|row| row.scope().phase().is_none()),
@@ -93,23 +138,45 @@ impl CaseSummary {
     }
 
     pub(super) fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
+        let phases = Phases::new(outcome);
         for trial in outcome.one_by_one() {
+            let mut rows = CaseSummary::build(&trial, &phases, failure_metrics, Detail::Full).rows;
+            // Recovery is detected in all trials together.
+            rows.retain(|row| self.is_reported(row) && row.measure() != MetricKey::RECOVERY);
             self.trials.push(TrialRows {
                 number: trial.numbers[0],
-                rows: all_rows(&trial, failure_metrics),
+                rows,
             });
         }
     }
 
-    /// All estimates of the whole run, ordered by namespace and location. Those over all locations
-    /// come first in each namespace; those of all namespaces together and of flows come last.
+    /// Returns the estimates over whole trials, for comparison with a formula or a measurement that
+    /// covers the same time. Users see [`CaseSummary::reported_rows`] instead.
     pub fn rows(&self) -> &[Row] {
         &self.rows[..self.whole_run_count]
     }
 
-    /// [`CaseSummary::rows`], followed by the estimates of all phases.
-    pub(crate) fn rows_with_phases(&self) -> &[Row] {
-        &self.rows
+    /// Returns the rows of `summary.csv`, which omit whatever depends on the trial length.
+    pub fn reported_rows(&self) -> impl Iterator<Item = &Row> {
+        self.rows.iter().filter(|row| self.is_reported(row))
+    }
+
+    pub(crate) fn reported(&self, scope: &Scope, key: MetricKey) -> Option<&Row> {
+        self.get(scope, key).filter(|row| self.is_reported(row))
+    }
+
+    fn is_reported(&self, row: &Row) -> bool {
+        let is_diluted = self.normal_phase.is_some()
+            && row.scope().phase().is_none()
+            && row.measure().is_time_average();
+        !is_diluted && !self.is_invalid(row.measure())
+    }
+
+    /// Returns true if an overload leaves the metric without a meaningful value.
+    pub(crate) fn is_invalid(&self, key: MetricKey) -> bool {
+        self.overload
+            .as_ref()
+            .is_some_and(|overload| overload.invalidates(key))
     }
 
     /// One estimate, in constant time; `None` if nothing was measured for it.
@@ -133,29 +200,40 @@ impl CaseSummary {
             .flatten()
             .map(|&position| &self.rows[position])
     }
+}
 
-    /// The estimates that a selection names in a phase; `None` stands for the whole run. Without a
-    /// namespace in the selection, these are the rows for all namespaces together if there are any.
-    pub fn selected_in(&self, phase: Option<&Phase>, selection: &RowSelection) -> Vec<&Row> {
-        let mut rows: Vec<&Row> = self
-            .of_metric_with_phases(selection.metric.id)
-            .filter(|row| row.matches(selection, phase))
-            .collect();
-
-        // Shared servers at a location are no total of the namespaces' own.
-        let is_total = |row: &&Row| row.namespace().is_none() && row.location().is_none();
-        if rows.iter().any(is_total) {
-            rows.retain(|row| row.namespace().is_none());
+/// Makes guaranteed zeros exact, and widens the other intervals for the run's interim analyses.
+fn finish_intervals(rows: &mut [Row], outcome: &CaseTrials) {
+    let case = outcome.case;
+    let namespaces: FxHashMap<&str, NamespaceIx> = case
+        .namespace_indices()
+        .map(|index| (case.namespaces[index].name.as_str(), index))
+        .collect();
+    let is_ruled_out = |row: &Row| {
+        if row.measure().counts_failed_flows() {
+            let flow = case
+                .flows
+                .iter()
+                .find(|flow| row.scope().flow() == Some(&flow.name));
+            return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
         }
-        rows
+        let index = row.namespace().and_then(|name| namespaces.get(name));
+        index.is_some_and(|&index| case.rules_out(index, row.measure()))
+    };
+
+    for row in rows {
+        if row.estimate.value == 0.0 && is_ruled_out(row) {
+            row.change(SampledEstimate::into_exact);
+        } else {
+            row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
+        }
     }
 }
 
-/// The estimates in all scopes. Their intervals allow for the interim analyses of the run.
-fn all_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
-    let mut rows = case_rows(outcome, failure_metrics, Detail::Full);
-    for row in &mut rows {
-        row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
-    }
-    rows
+fn observed_faults(outcome: &CaseTrials) -> FxHashSet<String> {
+    let periods = outcome.trials.iter().flat_map(|trial| &trial.faults);
+    periods
+        .filter(|period| period.until > outcome.case.warmup.as_nanos())
+        .map(|period| outcome.case.faults[usize::from(period.fault)].name.clone())
+        .collect()
 }

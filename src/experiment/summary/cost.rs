@@ -1,11 +1,11 @@
-//! The monthly cost, extrapolated from the counts of each trial.
+//! Extrapolates the monthly cost from the normal traffic in each trial.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
 use edgelag_base::{LocationIx, StationIx, geography::great_circle_km};
-use edgelag_model::case::{Case, MetricKey, Namespace};
+use edgelag_model::case::{Case, MetricKey, Namespace, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
 use edgelag_model::workload::OpKind;
@@ -14,6 +14,7 @@ use edgelag_stats::{SampledEstimate, sampled_ratio};
 
 use super::row::Row;
 use super::scope_table::ScopeTable;
+use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
@@ -23,43 +24,96 @@ const REGION_KM: f64 = 100.0;
 /// The monthly cost of each item in US dollars, extrapolated from one trial.
 type Bill = BTreeMap<CostItem, f64>;
 
-/// Adds the cost of the namespace at this position, if it has prices.
-pub(super) fn add_cost(table: &mut ScopeTable, outcome: &CaseTrials, index: usize) {
-    let seconds = table.measured_seconds();
-
-    let mut bills = Vec::new();
-    for trial in &outcome.trials {
-        bills.push(bill(outcome.case, index, &trial.namespaces[index], seconds));
-    }
-    add_bills(table, &bills);
-}
-
-/// The cost of all namespaces together, if at least two have prices.
-pub(super) fn rows_of_all_namespaces(outcome: &CaseTrials) -> Vec<Row> {
-    let namespaces = &outcome.case.namespaces;
-    let priced = namespaces
+/// Returns the cost of each priced namespace, and their total if there are several.
+pub(super) fn rows(whole: &CaseTrials, phases: &Phases) -> Vec<Row> {
+    let case = whole.case;
+    let priced = case
+        .namespaces
         .iter()
-        .filter(|namespace| namespace.price.is_some());
-    if priced.count() < 2 {
+        .positions(|namespace| namespace.price.is_some())
+        .collect_vec();
+    if priced.is_empty() {
         return Vec::new();
     }
 
-    let sample = EffectiveSample::from_trials(outcome.trials.len());
-    let mut table = ScopeTable::new(outcome.case, Scope::ALL, sample);
+    let segments = normal_segments(case, phases);
+    let restricted = phases
+        .has_incidents()
+        .then(|| whole.restricted_to(&segments));
+    let trials = restricted.as_ref().unwrap_or(whole);
+    let intensity = relative_traffic(case, phases, &segments);
 
-    let mut bills = Vec::new();
-    for trial in &outcome.trials {
-        let mut total = Bill::new();
-        for (index, tally) in trial.namespaces.iter().enumerate() {
-            for (item, cost) in bill(outcome.case, index, tally, table.measured_seconds()) {
-                *total.entry(item).or_default() += cost;
+    let rows_for = |scope: Scope, namespaces: &[usize]| {
+        let mut bills = Vec::new();
+        for (trial, seconds) in trials
+            .trials
+            .iter()
+            .zip(trials.measured_seconds())
+            .filter(|&(_, seconds)| seconds > 0.0)
+        {
+            let mut total = Bill::new();
+            for &index in namespaces {
+                for (item, cost) in bill(case, index, &trial.namespaces[index], seconds * intensity)
+                {
+                    *total.entry(item).or_default() += cost;
+                }
             }
+            bills.push(total);
         }
-        bills.push(total);
+
+        let mut table = ScopeTable::new(trials, scope, EffectiveSample::from_trials(bills.len()));
+        add_bills(&mut table, &bills);
+        table.into_rows()
+    };
+
+    let mut rows = Vec::new();
+    for &index in &priced {
+        rows.extend(rows_for(
+            Scope::for_namespace(&case.namespaces[index].name),
+            &[index],
+        ));
+    }
+    if priced.len() > 1 {
+        rows.extend(rows_for(Scope::ALL, &priced));
+    }
+    rows
+}
+
+/// Returns the segments that represent an ordinary month in a case with incidents.
+fn normal_segments(case: &Case, phases: &Phases) -> Vec<usize> {
+    let mut segments = phases.segments(&phases.normal()).to_vec();
+    // A daily curve needs as much of the day as possible.
+    if case.has_daily_curve()
+        && !phases
+            .grid
+            .episodes()
+            .iter()
+            .any(|episode| episode.has_permanent_fault)
+    {
+        segments.extend(phases.segments(&Phase::for_all(Stage::After)));
+    }
+    segments.into_iter().unique().collect()
+}
+
+/// Returns the mean traffic in `segments` relative to the whole trial. It's below 1 if an incident
+/// takes up the busy hours of a daily curve.
+fn relative_traffic(case: &Case, phases: &Phases, segments: &[usize]) -> f64 {
+    if !phases.has_incidents() || !case.has_daily_curve() {
+        return 1.0;
     }
 
-    add_bills(&mut table, &bills);
-    table.into_rows()
+    let mean_rate = |bins: Vec<usize>| {
+        let (mut requests, mut seconds) = (0.0, 0.0);
+        for bin in bins {
+            let width = phases.grid.bin_width(bin);
+            requests += case.regular_rate_at(phases.grid.bin_times(bin).start + width.half())
+                * width.as_secs_f64();
+            seconds += width.as_secs_f64();
+        }
+        requests / seconds
+    };
+    let ratio = mean_rate(phases.bins(segments)) / mean_rate(phases.measured_bins(case, None));
+    if ratio.is_normal() { ratio } else { 1.0 }
 }
 
 /// Adds the total and each item, from the bill of each trial.

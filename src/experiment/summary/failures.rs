@@ -9,7 +9,6 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, OpTally};
 
 use super::scope_table::ScopeTable;
-use crate::faults::recovery::recovery_estimates;
 use crate::trials::{CaseTrials, per_trial};
 
 /// Which failure metrics each namespace reports. They are the same in all cases of a run, so that
@@ -147,12 +146,4 @@ pub(super) fn add_lost_writes(table: &mut ScopeTable, tallies: &[&NamespaceTally
         MetricKey::rate(OpKind::Write, MetricName::LostWrites),
         &lost,
     );
-}
-
-/// Adds the recovery from all faults of the namespace at this position.
-pub(super) fn add_recovery(table: &mut ScopeTable, outcome: &CaseTrials, namespace: usize) {
-    for estimate in recovery_estimates(outcome, namespace) {
-        let measure = MetricKey::for_all_ops(estimate.metric.in_summary(), estimate.stat);
-        table.add(measure, Some(estimate.sampled));
-    }
 }

@@ -1,7 +1,6 @@
 //! The flows of each client with steps: how many fail and why, how long they take, and how often
 //! they repeat a step.
 
-use edgelag_base::Duration;
 use edgelag_model::case::{Flow, FlowFailure, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_sim::counters::{FlowOutcomes, FlowTally};
 use edgelag_stats::Estimate;
@@ -9,31 +8,25 @@ use edgelag_stats::Estimate;
 use super::durations;
 use super::row::Row;
 use super::scope_table::ScopeTable;
+use crate::incidents::phases::PhaseTrials;
 use crate::scope::Scope;
-use crate::trials::phases::{CountedPhase, phase_lengths, phases};
-use crate::trials::{CaseTrials, EffectiveSample, changes_per_trial, per_trial};
+use crate::trials::{EffectiveSample, changes_per_trial, per_trial};
 
 /// The rows of all flows over all locations.
-pub(super) fn overall_rows(outcome: &CaseTrials) -> Vec<Row> {
-    let flows = FlowTrials::all(outcome);
+pub(super) fn overall_rows(period: &PhaseTrials) -> Vec<Row> {
+    let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.overall_rows()).collect()
 }
 
 /// The rows of all flows at each location where they begin.
-pub(super) fn location_rows(outcome: &CaseTrials) -> Vec<Row> {
-    let flows = FlowTrials::all(outcome);
+pub(super) fn location_rows(period: &PhaseTrials) -> Vec<Row> {
+    let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.location_rows()).collect()
-}
-
-/// The rows of all flows in each phase.
-pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
-    let flows = FlowTrials::all(outcome);
-    flows.flat_map(|flow| flow.phase_rows()).collect()
 }
 
 /// What all rows of a flow are made from.
 struct FlowTrials<'a> {
-    outcome: &'a CaseTrials<'a>,
+    period: &'a PhaseTrials<'a>,
     flow: &'a Flow,
     tallies: Vec<&'a FlowTally>,
     /// See [`changes_per_trial`].
@@ -44,19 +37,20 @@ struct FlowTrials<'a> {
 }
 
 impl<'a> FlowTrials<'a> {
-    fn all(outcome: &'a CaseTrials<'a>) -> impl Iterator<Item = FlowTrials<'a>> {
-        let flows = outcome.case.indexed_flows();
+    fn all(period: &'a PhaseTrials<'a>) -> impl Iterator<Item = FlowTrials<'a>> {
+        let flows = period.whole.case.indexed_flows();
         flows.map(move |(index, flow)| {
-            let tallies = per_trial(&outcome.trials, |trial| &trial.flows[index]);
-            FlowTrials::new(outcome, flow, tallies)
+            let tallies = per_trial(&period.trials().trials, |trial| &trial.flows[index].total);
+            FlowTrials::new(period, flow, tallies)
         })
     }
 
     fn new(
-        outcome: &'a CaseTrials<'a>,
+        period: &'a PhaseTrials<'a>,
         flow: &'a Flow,
         tallies: Vec<&'a FlowTally>,
     ) -> FlowTrials<'a> {
+        let outcome = period.whole;
         let outcomes = per_trial(&tallies, |tally| tally.outcomes());
         let mut causes = FlowFailure::ALL.to_vec();
         causes.retain(|&cause| {
@@ -69,21 +63,21 @@ impl<'a> FlowTrials<'a> {
         let changes = changes_per_trial(outcome, flow);
         let all_changes = changes.as_ref().map(|counts| counts.iter().sum());
         FlowTrials {
-            outcome,
+            period,
             flow,
             tallies,
             changes,
             causes,
-            sample: EffectiveSample::for_flow(outcome, flow, all_changes),
+            sample: period.narrow(EffectiveSample::for_flow(outcome, flow, all_changes)),
         }
     }
 
     fn scope(&self) -> Scope {
-        Scope::for_flow(&self.flow.name)
+        self.period.scope(Scope::for_flow(&self.flow.name))
     }
 
     fn overall_rows(&self) -> Vec<Row> {
-        let mut table = ScopeTable::new(self.outcome.case, self.scope(), self.sample);
+        let mut table = ScopeTable::new(self.period.trials(), self.scope(), self.sample);
 
         let outcomes = per_trial(&self.tallies, |tally| tally.outcomes());
         self.add_failed(&mut table, &outcomes);
@@ -108,36 +102,16 @@ impl<'a> FlowTrials<'a> {
     }
 
     fn location_rows(&self) -> Vec<Row> {
-        let case = self.outcome.case;
+        let case = self.period.whole.case;
 
         let mut rows = Vec::new();
         for (position, location) in case.locations.iter().enumerate() {
-            let mut table = ScopeTable::new(case, self.scope().at(&location.name), self.sample);
+            let mut table = ScopeTable::new(
+                self.period.trials(),
+                self.scope().at(&location.name),
+                self.sample,
+            );
             let outcomes = per_trial(&self.tallies, |tally| tally.locations[position]);
-            self.add_failed(&mut table, &outcomes);
-            rows.extend(table.into_rows());
-        }
-        rows
-    }
-
-    fn phase_rows(&self) -> Vec<Row> {
-        let case = self.outcome.case;
-        let measured = case.duration.since(case.warmup).as_secs_f64() * self.tallies.len() as f64;
-
-        let mut rows = Vec::new();
-        for CountedPhase { phase, group } in phases(case) {
-            // A trial in which a random fault does not occur says nothing about the time during it.
-            let lengths = phase_lengths(self.outcome, group, phase.stage);
-            let mut outcomes = Vec::new();
-            for (tally, &length) in self.tallies.iter().zip(&lengths) {
-                if length > Duration::ZERO {
-                    outcomes.push(tally.in_phase(group, phase.stage));
-                }
-            }
-            let seconds: f64 = lengths.iter().map(|length| length.as_secs_f64()).sum();
-
-            let sample = self.sample.during(seconds / measured).in_stage(phase.stage);
-            let mut table = ScopeTable::new(case, self.scope().in_phase(phase), sample);
             self.add_failed(&mut table, &outcomes);
             rows.extend(table.into_rows());
         }

@@ -1,225 +1,284 @@
-//! What faults and peaks do to the operations of a namespace: the rows of each phase, the failures
-//! long after the last incident, and the longest outage.
+//! Builds the rows that have one value per incident: downtime, failed requests, lost writes, and
+//! recovery time.
+//!
+//! Overlapping incidents form one episode and share its values. The row without a phase has the
+//! worst episode, and `during:NAME` has the worst one that involves that incident.
 
-use edgelag_base::{Duration, Failure};
-use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
+use indexmap::IndexMap;
+
+use edgelag_base::{Duration, NamespaceIx, Time};
+use edgelag_model::case::{Episode, MetricKey, MetricName, OpLabel, Phase, Stage, Timing};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{NamespaceTally, PhaseTally, UnansweredTime};
-use edgelag_stats::{CensoredDuration, Estimate, sampled_censored, sampled_ratio};
+use edgelag_sim::counters::HealthSeries;
+use edgelag_stats::{SampledEstimate, sampled_ratio};
 
-use super::durations;
-use super::failures::NamespaceFailures;
-use super::row::Row;
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
+use super::row::{Row, RowKey};
+use crate::incidents::downtime::{Outage, outages};
+use crate::incidents::phases::Phases;
 use crate::scope::Scope;
-use crate::trials::phases::{PhaseTrials, incident_tallies, phase_trials};
-use crate::trials::{CaseTrials, is_clearly_longer, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// The rows of the namespace at this position in all phases: over all locations, then for each.
-pub(super) fn phase_rows(
-    outcome: &CaseTrials,
-    namespace: usize,
-    reported: NamespaceFailures,
-) -> Vec<Row> {
-    let case = outcome.case;
-    let mut rows = Vec::new();
-    for PhaseTrials {
-        phase,
-        tallies,
-        sample,
-    } in phase_trials(outcome, namespace)
+/// Returns the rows of all namespaces, and the outages behind them.
+pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<Row>, Vec<Outage>) {
+    let (mut rows, mut all_outages) = (Vec::new(), Vec::new());
+    if !phases.has_incidents() {
+        return (rows, all_outages);
+    }
+
+    let has_named_phases = !trials.case.separate_incidents().is_empty();
+    let has_random_faults = trials
+        .case
+        .incidents()
+        .iter()
+        .any(|incident| matches!(incident.timing, Timing::Random));
+    for index in trials.case.namespace_indices() {
+        let namespace = NamespaceIncidents::new(trials, phases, index);
+        let mut worst = IndexMap::new();
+        for (position, episode) in phases.grid.episodes().iter().enumerate() {
+            for row in namespace.episode_rows(position) {
+                keep_worst(&mut worst, &row, None);
+                if has_named_phases {
+                    for name in &episode.names {
+                        keep_worst(
+                            &mut worst,
+                            &row,
+                            Some(Phase {
+                                incident: Some(name.clone()),
+                                stage: Stage::During,
+                            }),
+                        );
+                    }
+                }
+            }
+        }
+
+        // Random faults strike at different times in each trial, so their outages go unmeasured.
+        for mut row in worst.into_values() {
+            if has_random_faults
+                && row.key.scope.phase().is_none()
+                && row.metric() == MetricName::LongestOutage
+            {
+                row.estimate = row.estimate.into_lower_bound();
+            }
+            rows.push(row);
+        }
+        all_outages.extend(namespace.outages.into_iter().flatten());
+    }
+    (rows, all_outages)
+}
+
+/// Keeps the higher value, with an upper bound that covers both.
+fn keep_worst(worst: &mut IndexMap<RowKey, Row>, row: &Row, phase: Option<Phase>) {
+    let mut other = row.clone();
+    other.key.scope = other.key.scope.with_phase(phase);
+    let kept = worst
+        .entry(other.key.clone())
+        .or_insert_with(|| other.clone());
+    if other.estimate.value > kept.estimate.value {
+        std::mem::swap(kept, &mut other);
+    }
+
+    if let (Some((_, high)), Some((_, other_high))) =
+        (&mut kept.estimate.interval, other.estimate.interval)
+        && other_high > *high
     {
-        let scope = Scope::for_namespace(&case.namespaces[namespace].name).in_phase(phase);
+        *high = other_high;
+        // The deviations no longer describe the interval.
+        kept.variation.deviations.clear();
+    }
+    if other.estimate.is_lower_bound() {
+        kept.estimate = kept.estimate.into_lower_bound();
+    }
+}
 
-        let mut table = ScopeTable::new(case, scope.clone(), sample);
-        for op in OpKind::ALL {
-            add_outcomes(&mut table, op, None, &tallies, reported);
-            let latencies = per_trial(&tallies, |tally| tally.latency(op));
-            durations::add_distribution(
-                &mut table,
-                OpLabel::Op(op),
-                MetricName::Latency,
-                &latencies,
+struct NamespaceIncidents<'a> {
+    trials: &'a CaseTrials<'a>,
+    phases: &'a Phases,
+    index: NamespaceIx,
+    health: Vec<&'a HealthSeries>,
+    sample: EffectiveSample,
+    /// For reads and for writes, indexed by episode.
+    outages: [Vec<Outage>; 2],
+}
+
+impl<'a> NamespaceIncidents<'a> {
+    fn new(trials: &'a CaseTrials<'a>, phases: &'a Phases, index: NamespaceIx) -> Self {
+        let tallies = trials.namespace_tallies(index.index());
+        NamespaceIncidents {
+            trials,
+            phases,
+            index,
+            health: tallies
+                .iter()
+                .filter_map(|tally| tally.health.as_deref())
+                .collect(),
+            sample: EffectiveSample::new(trials, index.index()).in_stage(Stage::During),
+            outages: [OpKind::Read, OpKind::Write].map(|op| outages(trials, phases, index, op)),
+        }
+    }
+
+    fn episode_rows(&self, position: usize) -> Vec<Row> {
+        let case = self.trials.case;
+        let namespace = &case.namespaces[self.index];
+        let episode = &self.phases.grid.episodes()[position];
+        let recovery = &self.phases.aftermaths[position].recoveries[self.index];
+        let scope = Scope::for_namespace(&namespace.name);
+        let row = |key, sampled| Row::new(&case.label, scope.clone(), key, sampled);
+
+        let mut rows = Vec::new();
+        let mut recovery_time = recovery.time;
+        for outage in self
+            .outages
+            .iter()
+            .filter_map(|outages| outages.get(position))
+        {
+            let op = OpLabel::Op(outage.op);
+            let key = MetricKey::DOWNTIME.with_op(op);
+            rows.push(row(
+                key,
+                SampledEstimate::without_variation(outage.worst.seconds),
+            ));
+            for (at, downtime) in &outage.locations {
+                rows.push(Row::new(
+                    &case.label,
+                    scope.clone().at(&case.locations[*at].name),
+                    key,
+                    SampledEstimate::without_variation(downtime.seconds),
+                ));
+            }
+
+            // Without a steady state before the episode, a lasting outage looks like the baseline.
+            if outage.worst.seconds.is_lower_bound() {
+                recovery_time.value = f64::INFINITY;
+                recovery_time.interval = Some((
+                    episode.calm_until.since(episode.active.end).as_secs_f64(),
+                    f64::INFINITY,
+                ));
+            }
+            let failed = self.failed_requests(outage, episode, recovery.errors_end);
+            rows.extend(failed.map(|count| row(MetricKey::FAILED_REQUESTS.with_op(op), count)));
+        }
+
+        if case.tests_for_lost_writes(namespace) && case.write_rate(self.index) > 0.0 {
+            rows.extend(
+                self.lost_writes(position)
+                    .map(|count| row(MetricKey::LOST_WRITES, count)),
             );
         }
-        durations::add_latency_of_all_writes(&mut table, &tallies, |it, op| it.latency(op));
-        add_origin_requests(&mut table, &tallies);
-        rows.extend(table.into_rows());
-
-        for (position, location) in case.locations.iter().enumerate() {
-            let mut table = ScopeTable::new(case, scope.clone().at(&location.name), sample);
-            for op in OpKind::ALL {
-                add_outcomes(&mut table, op, Some(position), &tallies, reported);
-            }
-            rows.extend(table.into_rows());
+        if episode.active.end < episode.calm_until && !rows.is_empty() {
+            rows.push(row(
+                MetricKey::RECOVERY,
+                SampledEstimate::without_variation(recovery_time),
+            ));
         }
-    }
-    rows
-}
-
-/// Adds the errors, the throughput and the stale reads of one kind of operation in a phase, at the
-/// location with this position or at all.
-fn add_outcomes(
-    table: &mut ScopeTable,
-    op: OpKind,
-    location: Option<usize>,
-    phases: &[&PhaseTally],
-    reported: NamespaceFailures,
-) {
-    let trials = per_trial(phases, |phase| phase.outcomes(location, op));
-    if trials.iter().all(|trial| trial.started() == 0) {
-        return;
+        rows
     }
 
-    if reported.may_fail {
-        let errors = per_trial(&trials, |trial| {
-            (trial.failed.iter().sum(), trial.started())
-        });
-        table.add_share(MetricKey::rate(op, MetricName::ErrorRate), &errors);
-    }
-    for failure in Failure::ALL {
-        let index = failure as usize;
-        if reported.kinds[index] {
-            let failed = per_trial(&trials, |trial| (trial.failed[index], trial.started()));
-            table.add_share(MetricKey::errors_by(op, failure), &failed);
-        }
-    }
-
-    let throughput = MetricKey::rate(op, MetricName::Throughput);
-    add_per_second(table, throughput, phases, |phase| {
-        phase.outcomes(location, op).answered
-    });
-
-    let stale = per_trial(&trials, |trial| trial.stale.as_pair());
-    table.add_share(MetricKey::rate(op, MetricName::StaleRate), &stale);
-
-    if op == OpKind::Read && location.is_none() {
-        let not_found = per_trial(&trials, |trial| (trial.not_found, trial.answered));
-        table.add_share(MetricKey::rate(op, MetricName::NotFound), &not_found);
-    }
-}
-
-fn add_origin_requests(table: &mut ScopeTable, phases: &[&PhaseTally]) {
-    let has_reads = phases.iter().any(|phase| {
-        let started = |op| phase.outcomes(None, op).started();
-        let reads = started(OpKind::Read) + started(OpKind::Update);
-        reads + phase.origin_requests > 0
-    });
-
-    if has_reads {
-        let measure = MetricKey::rate(OpKind::Read, MetricName::OriginRequests);
-        add_per_second(table, measure, phases, |phase| phase.origin_requests);
-    }
-}
-
-/// Adds a count per second of a phase, whose length may differ between trials. Its `n` is the sum
-/// of the counts.
-fn add_per_second(
-    table: &mut ScopeTable,
-    measure: MetricKey,
-    phases: &[&PhaseTally],
-    count: impl Fn(&PhaseTally) -> u64,
-) {
-    let ratios = per_trial(phases, |phase| {
-        let scaled = count(phase) as f64 * NANOS_PER_SECOND;
-        (scaled, phase.length.as_nanos())
-    });
-
-    let mut rate = sampled_ratio(&ratios);
-    if let Some(rate) = &mut rate {
-        rate.estimate.n = phases.iter().map(|phase| count(phase)).sum();
-    }
-
-    let seconds = phases.iter().map(|phase| phase.length.as_secs_f64()).sum();
-    table.add_rate(measure, rate, seconds);
-}
-
-/// Adds the share of failures in the second half of the time after the last incident.
-pub(super) fn add_failed_after(
-    table: &mut ScopeTable,
-    tallies: &[&NamespaceTally],
-    reported: NamespaceFailures,
-) {
-    if !reported.may_fail {
-        return;
-    }
-
-    let counts: Vec<(u64, u64)> = incident_tallies(tallies)
-        .iter()
-        .filter(|tally| tally.failed_after.of > 0)
-        .map(|tally| tally.failed_after.as_pair())
-        .collect();
-    table.add_share(MetricKey::FAILED_AFTER, &counts);
-}
-
-/// Adds the longest outage, for reads and for writes.
-pub(super) fn add_longest_outage(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
-    let tallies = incident_tallies(tallies);
-
-    let reads = tallies.iter().map(|tally| tally.unanswered_reads.longest);
-    add_longest_times(table, OpKind::Read, reads.flatten().collect());
-
-    let writes = tallies.iter().map(|tally| tally.unanswered_writes.longest);
-    add_longest_times(table, OpKind::Write, writes.flatten().collect());
-}
-
-/// Adds the maximum and the median of the trials' longest times.
-fn add_longest_times(table: &mut ScopeTable, op: OpKind, mut trials: Vec<UnansweredTime>) {
-    for time in &mut trials {
-        time.is_open |= has_unfinished_fault(table.case(), time.length);
-    }
-
-    let durations = per_trial(&trials, |time| {
-        let seconds = time.length.as_secs_f64();
-        if time.is_open {
-            vec![CensoredDuration::Censored(seconds)]
-        } else {
-            vec![CensoredDuration::Complete(seconds)]
-        }
-    });
-
-    trials.sort_unstable();
-    let Some(&longest) = trials.last() else {
-        return;
-    };
-    let maximum = MetricKey::new(op, MetricName::LongestOutage, Stat::Max);
-    table.add_observed(maximum, observed(longest, trials.len()));
-
-    let median = maximum.with_stat(Stat::P50);
-    match sampled_censored(&durations, &[0.5]).pop() {
-        Some(sampled) if sampled.estimate.value.is_finite() => table.add(median, Some(sampled)),
-        // Too many times lasted until the end, so only a lower bound is known.
-        _ => {
-            let at_least = UnansweredTime {
-                is_open: true,
-                ..trials[(trials.len() - 1) / 2]
+    fn failed_requests(
+        &self,
+        outage: &Outage,
+        episode: &Episode,
+        errors_end: Option<Time>,
+    ) -> Option<SampledEstimate> {
+        let op = outage.op;
+        let end = errors_end
+            .unwrap_or(episode.calm_until)
+            .max(outage.worst.until);
+        let bins = self.phases.grid.bins_in(outage.start..end);
+        let counts = per_trial(&self.health, |health| {
+            let locations = if op == OpKind::Read {
+                &health.reads
+            } else {
+                &health.writes
             };
-            table.add_observed(median, observed(at_least, trials.len()));
-        }
+            locations
+                .iter()
+                .filter_map(|series| series.disruption_in(bins.clone()))
+                .map(|disruption| disruption.failed)
+                .sum()
+        });
+
+        let is_ongoing = outage.worst.seconds.is_lower_bound()
+            || (errors_end.is_none() && end >= self.trials.case.duration);
+        mean_count(
+            &counts,
+            self.sample.of_op(OpLabel::Op(op)).weight(),
+            is_ongoing,
+        )
+    }
+
+    /// Counts the lost writes that committed after the previous episode, and before this one ended.
+    fn lost_writes(&self, position: usize) -> Option<SampledEstimate> {
+        const PAUSE: Duration = Duration::from_nanos(1_000_000_000);
+
+        let case = self.trials.case;
+        let grid = &self.phases.grid;
+        let episodes = grid.episodes();
+
+        let end = if position + 1 == episodes.len() {
+            case.duration
+        } else {
+            episodes[position].active.end
+        };
+        let lost_in = |times| {
+            let bins = grid.bins_in(times);
+            per_trial(&self.health, |health| {
+                health.bins[bins.clone()]
+                    .iter()
+                    .map(|bin| bin.lost_writes)
+                    .sum::<u64>()
+            })
+        };
+
+        let has_losses = |times| lost_in(times).iter().any(|&count| count > 0);
+
+        // Losses can reach back into earlier episodes, so the count starts where they pause.
+        let mut earlier_ends = episodes[..position]
+            .iter()
+            .rev()
+            .map(|earlier| earlier.active.end);
+        let start = earlier_ends
+            .find(|&time| !has_losses(time..time + PAUSE))
+            .unwrap_or(case.warmup);
+
+        // If the trial's first or last writes are gone, a longer trial would have lost more.
+        let episode = &episodes[position];
+        let lead_time = episodes[0].active.start.since(case.warmup);
+        let ending = case
+            .duration
+            .since(episode.active.end)
+            .half()
+            .half()
+            .max(PAUSE);
+        let is_cut_off = has_losses(case.warmup..case.warmup + lead_time.half().half())
+            || (end == case.duration
+                && has_losses(grid.bin_times(grid.bin_at(end.earlier_by(ending))).start..end));
+
+        let mut lost = mean_count(
+            &lost_in(start..end),
+            self.sample.of_op(OpLabel::WRITE).writes_per_burst(),
+            is_cut_off,
+        )?;
+        lost.estimate.n = self
+            .trials
+            .namespace_tallies(self.index.index())
+            .iter()
+            .map(|tally| tally.commits)
+            .sum();
+        Some(lost)
     }
 }
 
-/// Whether a fault continues after the end of the trial, and began too late to cause a longer time
-/// than `longest`. The trials cannot tell whether it would.
-fn has_unfinished_fault(case: &Case, longest: Duration) -> bool {
-    let mut periods = case
-        .faults
-        .iter()
-        .filter_map(|it| it.schedule.fixed_period());
-    periods.any(|period| {
-        let simulated = case.duration.since(period.start);
-        period.contains(&case.duration)
-            && !is_clearly_longer(simulated.as_nanos(), longest.as_nanos())
-    })
-}
-
-/// A time as it was seen. If it is only a lower bound, its interval reaches to infinity.
-fn observed(time: UnansweredTime, trials: usize) -> Estimate {
-    let seconds = time.length.as_secs_f64();
-
-    let mut estimate = Estimate::without_interval(seconds, trials, trials as u64);
-    if time.is_open {
-        estimate.interval = Some((seconds, f64::INFINITY));
+/// Estimates a count per incident. If no trial saw any, the upper bound allows for rare events that
+/// each add `event_size`.
+fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<SampledEstimate> {
+    let mut mean = sampled_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
+    if mean.estimate.value == 0.0 {
+        return Some(mean.with_event_weight(event_size / counts.len() as f64));
     }
-    estimate
+
+    if is_lower_bound {
+        mean.estimate = mean.estimate.into_lower_bound();
+    }
+    Some(mean)
 }

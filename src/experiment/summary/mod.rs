@@ -12,6 +12,7 @@ mod durations;
 mod failures;
 mod flows;
 mod incidents;
+mod overload;
 mod routing;
 mod row;
 mod scope_table;
@@ -30,6 +31,7 @@ use crate::trials::CaseTrials;
 
 pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;
+pub use overload::Overload;
 pub use row::{Row, RowKey};
 pub use servers::ServerTimeline;
 
@@ -83,8 +85,8 @@ impl Summary {
     }
 
     /// All estimates including those of phases, in the order of `summary.csv`.
-    pub fn rows_with_phases(&self) -> impl Iterator<Item = &Row> {
-        self.cases.iter().flat_map(CaseSummary::rows_with_phases)
+    pub fn reported_rows(&self) -> impl Iterator<Item = &Row> {
+        self.cases.iter().flat_map(CaseSummary::reported_rows)
     }
 
     /// All estimates of the whole run. Use it to list them, not to search.

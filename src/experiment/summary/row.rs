@@ -1,8 +1,6 @@
 //! One estimate of the summary, and what identifies it.
 
-use edgelag_model::case::{
-    EACH_LOCATION, MetricKey, MetricName, OpLabel, Phase, RowSelection, Stat, Unit,
-};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, Unit};
 use edgelag_stats::{Estimate, SampledEstimate, TrialVariation};
 
 use crate::scope::Scope;
@@ -88,29 +86,6 @@ impl Row {
     /// The unit of the value and the interval.
     pub fn unit(&self) -> Unit {
         self.key.measure.unit()
-    }
-
-    /// Whether a selection names it. A `phase` of `None` stands for the whole run.
-    pub(crate) fn matches(&self, selection: &RowSelection, phase: Option<&Phase>) -> bool {
-        let is_at_location = match selection.location.as_deref() {
-            Some(EACH_LOCATION) => self.location().is_some(),
-            Some(location) => self.scope().location_or_star() == location,
-            // The metrics of servers have no row for all locations together.
-            None => selection.metric.stats.is_empty() || self.location().is_none(),
-        };
-
-        is_at_location
-            && self.scope().phase() == phase
-            && self.metric() == selection.metric.id
-            && self.stat() == selection.stat
-            && self.has_namespace_and_op_of(selection)
-    }
-
-    /// Whether it passes the filters of a selection for the namespace and the operation.
-    pub(crate) fn has_namespace_and_op_of(&self, selection: &RowSelection) -> bool {
-        let namespace = selection.namespace.as_deref();
-        namespace.is_none_or(|name| self.scope().namespace_or_star() == name)
-            && selection.op.is_none_or(|op| self.op() == op)
     }
 
     /// A copy of the estimate with its variation, as the functions of `stats` take it.

@@ -1,11 +1,11 @@
 //! Turns the counts of trials into the rows of one scope.
 
-use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat};
+use edgelag_model::case::{Case, Coverage, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio};
 
 use super::row::Row;
 use crate::scope::Scope;
-use crate::trials::{EffectiveSample, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample};
 
 /// Trials count time in nanoseconds; rows have seconds.
 pub(super) const NANOS_PER_SECOND: f64 = 1e9;
@@ -18,13 +18,20 @@ pub(super) struct ScopeTable<'a> {
     case: &'a Case,
     scope: Scope,
     sample: EffectiveSample,
+    /// The measured time of each trial.
+    seconds: Vec<f64>,
     rows: Vec<Row>,
 }
 
 impl<'a> ScopeTable<'a> {
-    pub(super) fn new(case: &'a Case, scope: Scope, sample: EffectiveSample) -> ScopeTable<'a> {
+    pub(super) fn new(
+        trials: &CaseTrials<'a>,
+        scope: Scope,
+        sample: EffectiveSample,
+    ) -> ScopeTable<'a> {
         ScopeTable {
-            case,
+            case: trials.case,
+            seconds: trials.measured_seconds(),
             scope,
             sample,
             rows: Vec::new(),
@@ -39,11 +46,6 @@ impl<'a> ScopeTable<'a> {
         self.case
     }
 
-    /// The simulated time of one trial after the warm-up.
-    pub(super) fn measured_seconds(&self) -> f64 {
-        self.case.duration.since(self.case.warmup).as_secs_f64()
-    }
-
     /// The weight of a typical operation of this kind; 1 without a sample.
     pub(super) fn weight_of(&self, op: OpLabel) -> f64 {
         self.sample.of_op(op).weight()
@@ -56,16 +58,17 @@ impl<'a> ScopeTable<'a> {
 
     /// The statistics that the table of metrics declares for a metric in this scope.
     pub(super) fn stats_of(&self, metric: MetricName) -> &'static [Stat] {
-        let definition = metric.definition();
-        match self.scope.phase() {
-            Some(_) => definition.in_phases,
-            None => definition.stats_at(self.scope.location()),
-        }
+        metric.definition().stats_at(self.scope.location())
     }
 
     /// Adds an estimate in the unit of its metric.
     pub(super) fn add(&mut self, measure: MetricKey, sampled: Option<SampledEstimate>) {
-        if let Some(sampled) = sampled {
+        // Some counts exist only for whole trials, and read as zero in a phase.
+        let is_in_scope = self.scope.phase().is_none() || measure.coverage() == Coverage::Phase;
+        if let Some(sampled) = sampled
+            && is_in_scope
+            && self.stats_of(measure.name).contains(&measure.stat)
+        {
             self.rows.push(Row::new(
                 &self.case.label,
                 self.scope.clone(),
@@ -106,47 +109,33 @@ impl<'a> ScopeTable<'a> {
         self.add(measure, sample.sampled_mean(measure.name, counts));
     }
 
-    /// Adds a rate, from the counts of the whole measured time.
+    /// Adds a rate per second. Its `n` is the sum of the counts.
     pub(super) fn add_per_second<N: Copy + Into<u128>>(
         &mut self,
         measure: MetricKey,
         counts: &[N],
     ) {
-        let seconds = self.measured_seconds();
-        let rate = per_second(counts, seconds);
-        self.add_rate(measure, rate, seconds * counts.len() as f64);
-    }
-
-    /// Adds a rate of events that all trials together have counted for this many seconds.
-    pub(super) fn add_rate(
-        &mut self,
-        measure: MetricKey,
-        rate: Option<SampledEstimate>,
-        seconds: f64,
-    ) {
-        // Other events, such as fetches, are not thinned, so they are lighter than operations.
-        let is_weighted = self.case.sample.is_some() && measure.name == MetricName::Throughput;
-        let weight = self.weight_of(measure.op) / seconds;
-        let weighted = |rate: SampledEstimate| {
-            if is_weighted {
-                rate.with_event_weight(weight)
-            } else {
-                rate
-            }
+        let ratios: Vec<(f64, u64)> = counts
+            .iter()
+            .zip(&self.seconds)
+            .map(|(&count, seconds)| {
+                (
+                    count.into() as f64 * NANOS_PER_SECOND,
+                    (seconds * NANOS_PER_SECOND).round() as u64,
+                )
+            })
+            .collect();
+        let Some(mut rate) = sampled_ratio(&ratios) else {
+            return;
         };
-        self.add(measure, rate.map(weighted));
+        let total: u128 = counts.iter().map(|&count| count.into()).sum();
+        rate.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
+
+        // Other events, such as fetches, are not thinned, so they are lighter than operations.
+        if self.case.sample.is_some() && measure.name == MetricName::Throughput {
+            rate = rate
+                .with_event_weight(self.weight_of(measure.op) / self.seconds.iter().sum::<f64>());
+        }
+        self.add(measure, Some(rate));
     }
-}
-
-/// Converts counts of `seconds` to a rate per second. Its `n` is the sum of the counts.
-pub(super) fn per_second<N: Copy + Into<u128>>(
-    counts: &[N],
-    seconds: f64,
-) -> Option<SampledEstimate> {
-    let rates = per_trial(counts, |&count| (count.into() as f64 / seconds, 1));
-    let mut sampled = sampled_ratio(&rates)?;
-
-    let total: u128 = counts.iter().map(|&count| count.into()).sum();
-    sampled.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
-    Some(sampled)
 }

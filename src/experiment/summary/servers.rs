@@ -1,16 +1,18 @@
 //! The servers of each station, and the outgoing link of each location.
 
-use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
+use edgelag_base::{StationIx, Time};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, TimeGrid, slice_width};
 use edgelag_model::station::StationSpec;
-use edgelag_sim::counters::{StationTally, TimedSlice};
+use edgelag_sim::counters::StationTally;
 use edgelag_stats::{Estimate, ratio};
 
+use super::durations;
 use super::row::Row;
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use super::{durations, utilization};
+use super::scope_table::ScopeTable;
+use super::utilization::LoadSeries;
 use crate::curves::{TimelineMetric, TimelinePoint};
+use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
-use crate::trials::phases::phases;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 /// The load of the servers of one station over simulated time.
@@ -23,27 +25,40 @@ pub struct ServerTimeline {
 }
 
 /// The estimates of all stations with limited servers, and of all links.
-pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
+pub(super) fn rows(period: &PhaseTrials) -> Vec<Row> {
+    let outcome = period.trials();
     let case = outcome.case;
 
     let mut rows = Vec::new();
-    for (index, servers) in case.limited_stations() {
+    for (index, _) in case.limited_stations() {
         let station = &case.stations[index];
         let tallies = outcome.station_tallies(index);
         let sample = EffectiveSample::from_station(case, &tallies);
-        let mut table = ScopeTable::new(case, Scope::from_station(case, station), sample);
+        let mut table = ScopeTable::new(
+            outcome,
+            period.scope(Scope::from_station(case, station)),
+            sample,
+        );
 
-        let servers = utilization::server_trials(outcome, index, servers);
-        utilization::add_mean_and_peak(&mut table, &servers);
-        add_queue(&mut table, station, &tallies);
+        let load = LoadSeries::new(period.whole, period.grid, index, &period.bins);
+        table.add(
+            MetricKey::UTILIZATION,
+            load.utilization(period.phase.as_ref().map(|phase| phase.stage)),
+        );
+        let lengths = queue_lengths(period.whole, period.grid, index, &period.bins);
+        add_queue(&mut table, station, &tallies, &lengths);
         rows.extend(table.into_rows());
     }
 
     for at in case.locations_with_egress() {
         let scope = Scope::ALL.at(&case.locations[at].name);
-        let mut table = ScopeTable::new(case, scope, EffectiveSample::for_link(outcome));
+        let mut table = ScopeTable::new(
+            outcome,
+            period.scope(scope),
+            EffectiveSample::for_link(outcome),
+        );
 
-        let egress = per_trial(&outcome.trials, |trial| trial.egress[at]);
+        let egress = per_trial(&outcome.trials, |trial| trial.egress[at].total);
         table.add_per_second(
             MetricKey::for_all_ops(MetricName::Egress, Stat::Rate),
             &egress,
@@ -53,37 +68,19 @@ pub(super) fn rows(outcome: &CaseTrials) -> Vec<Row> {
     rows
 }
 
-/// The utilization of all stations with limited servers in each phase.
-pub(super) fn phase_rows(outcome: &CaseTrials) -> Vec<Row> {
-    let case = outcome.case;
-    let phases = phases(case);
-    let sample = EffectiveSample::from_trials(outcome.trials.len());
-
-    let mut rows = Vec::new();
-    for (index, servers) in case.limited_stations() {
-        let servers = utilization::server_trials(outcome, index, servers);
-        let station = Scope::from_station(case, &case.stations[index]);
-
-        for counted in &phases {
-            let scope = station.clone().in_phase(counted.phase.clone());
-            let mut table = ScopeTable::new(case, scope, sample);
-            utilization::add_phase(&mut table, &servers, counted);
-            rows.extend(table.into_rows());
-        }
-    }
-    rows
-}
-
-fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationTally]) {
+fn add_queue(
+    table: &mut ScopeTable,
+    station: &StationSpec,
+    tallies: &[&StationTally],
+    lengths: &[(f64, u64)],
+) {
     let waits = per_trial(tallies, |tally| &tally.waits);
     durations::add_mean(table, OpLabel::All, MetricName::QueueWait, &waits);
     durations::add_percentiles(table, OpLabel::All, MetricName::QueueWait, &waits);
 
-    let measured_nanos = table.measured_seconds() * NANOS_PER_SECOND;
-    let lengths = per_trial(tallies, |tally| (tally.queued as f64 / measured_nanos, 1));
     table.add_mean(
         MetricKey::for_all_ops(MetricName::QueueLength, Stat::Mean),
-        &lengths,
+        lengths,
     );
 
     let longest = tallies
@@ -109,7 +106,7 @@ fn add_queue(table: &mut ScopeTable, station: &StationSpec, tallies: &[&StationT
 }
 
 /// The timelines of all stations with limited servers.
-pub(super) fn server_timelines(outcome: &CaseTrials) -> Vec<ServerTimeline> {
+pub(super) fn server_timelines(outcome: &CaseTrials, phases: &Phases) -> Vec<ServerTimeline> {
     let case = outcome.case;
 
     let mut timelines = Vec::new();
@@ -117,42 +114,74 @@ pub(super) fn server_timelines(outcome: &CaseTrials) -> Vec<ServerTimeline> {
         return timelines;
     }
 
-    for (index, servers) in case.limited_stations() {
+    for (index, _) in case.limited_stations() {
         timelines.push(ServerTimeline {
             scope: Scope::from_station(case, &case.stations[index]),
-            points: timeline_points(servers, &outcome.station_tallies(index)),
+            points: timeline_points(outcome, phases, index),
         });
     }
     timelines
 }
 
-fn timeline_points(servers: u32, tallies: &[&StationTally]) -> Vec<TimelinePoint> {
-    let timelines: Vec<Vec<_>> = per_trial(tallies, |tally| tally.timeline().collect());
-    let Some(first) = timelines.first() else {
-        return Vec::new();
-    };
-    let servers = f64::from(servers);
+fn timeline_points(trials: &CaseTrials, phases: &Phases, station: StationIx) -> Vec<TimelinePoint> {
+    let grid = &phases.grid;
+    let levels = utilization_by_bin(trials, phases, station);
+    let width = slice_width(trials.case.duration);
+    let starts = std::iter::successors(Some(Time::ZERO), |&start| Some(start + width));
 
     let mut points = Vec::new();
-    for (index, &TimedSlice { from, to, .. }) in first.iter().enumerate() {
-        let slices = per_trial(&timelines, |timeline| timeline[index].counts);
-        let nanos = NANOS_PER_SECOND * (to - from);
-        let busy = per_trial(&slices, |slice| (slice.busy as f64 / servers / nanos, 1));
-        let queued = per_trial(&slices, |slice| (slice.queued as f64 / nanos, 1));
+    for start in starts.take_while(|&start| start < trials.case.duration) {
+        let bins: Vec<usize> = grid.bins_in(start..start + width).collect();
+        let utilization = highest(bins.iter().map(|&bin| levels[bin]));
+        let queue_length = ratio(&queue_lengths(trials, grid, station, &bins));
 
-        for (metric, values) in [
-            (TimelineMetric::Utilization, busy),
-            (TimelineMetric::QueueLength, queued),
+        for (metric, estimate) in [
+            (TimelineMetric::Utilization, utilization),
+            (TimelineMetric::QueueLength, queue_length),
         ] {
-            if let Some(estimate) = ratio(&values) {
-                points.push(TimelinePoint {
-                    from,
-                    to,
-                    metric,
-                    estimate,
-                });
-            }
+            points.extend(estimate.map(|estimate| TimelinePoint {
+                from: start.as_secs_f64(),
+                to: (start + width).as_secs_f64(),
+                metric,
+                estimate,
+            }));
         }
     }
     points
+}
+
+/// Overlays the profiles of all phases, so that the chart peaks at the value in the table.
+fn utilization_by_bin(
+    trials: &CaseTrials,
+    phases: &Phases,
+    station: StationIx,
+) -> Vec<Option<Estimate>> {
+    let mut levels = vec![None; phases.grid.bin_count()];
+    for phase in phases.judged() {
+        let bins = phases.measured_bins(trials.case, phase.as_ref());
+        let profile = LoadSeries::new(trials, &phases.grid, station, &bins)
+            .profile(phase.map(|phase| phase.stage));
+        for (&bin, level) in bins.iter().zip(profile) {
+            levels[bin] = highest([levels[bin], level].into_iter());
+        }
+    }
+    levels
+}
+
+fn highest(levels: impl Iterator<Item = Option<Estimate>>) -> Option<Estimate> {
+    levels.flatten().max_by(|a, b| a.value.total_cmp(&b.value))
+}
+
+/// Returns each trial's mean queue length in `bins`, as one observation.
+fn queue_lengths(
+    trials: &CaseTrials,
+    grid: &TimeGrid,
+    station: StationIx,
+    bins: &[usize],
+) -> Vec<(f64, u64)> {
+    let nanos: u64 = bins.iter().map(|&bin| grid.bin_width(bin).as_nanos()).sum();
+    per_trial(&trials.station_tallies(station), |tally| {
+        let queued: f64 = bins.iter().map(|&bin| tally.bins[bin].queued as f64).sum();
+        (queued / nanos as f64, 1)
+    })
 }

@@ -3,7 +3,7 @@
 use edgelag_base::Duration;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
-use edgelag_sim::counters::{LocationTally, NamespaceTally, WeightSums};
+use edgelag_sim::counters::{LocationTally, Merge, NamespaceTally, StaleTimes, WeightSums};
 use edgelag_stats::{Estimate, Histogram, KaplanMeier, Resolution};
 
 use super::durations::{self, Percentile};
@@ -13,13 +13,11 @@ use crate::trials::{LongestStale, per_trial};
 /// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
 const SAME_BUCKET: f64 = 1.01;
 
-/// Adds the known statistics of `staleness`, unless nothing was read or followed. `longest` is its
-/// maximum in the scope of the table.
-pub(super) fn add_staleness_window(
+/// Adds the maximum staleness, unless nothing was read or tracked.
+pub(super) fn add_max_staleness(
     table: &mut ScopeTable,
     tallies: &[&LocationTally],
     longest: LongestStale,
-    resolution: Resolution,
 ) {
     let observations = tallies.iter().map(|tally| observations(tally)).sum();
     if observations == 0 {
@@ -38,24 +36,28 @@ pub(super) fn add_staleness_window(
         interval: Some((seconds, bound)),
         ..Estimate::without_interval(seconds, tallies.len(), observations)
     };
-    table.add_observed(staleness(Stat::Max), maximum);
+    table.add_observed(MetricKey::MAX_STALENESS, maximum);
+}
 
-    let distribution = longest.distribution(&per_trial(tallies, |tally| &tally.stale_times));
+/// Adds the mean and percentiles of staleness windows. `longest` is their maximum over whole
+/// trials.
+pub(super) fn add_windows(
+    table: &mut ScopeTable,
+    metric: MetricName,
+    windows: &[&StaleTimes],
+    longest: LongestStale,
+    resolution: Resolution,
+) {
+    let distribution = longest.distribution(windows);
     if distribution.has_hidden() {
-        add_partly_hidden(table, distribution, longest, resolution);
+        add_partly_hidden(table, metric, distribution, longest, resolution);
         return;
     }
 
     let histograms = distribution.histograms(resolution);
     let times: Vec<&Histogram> = histograms.iter().collect();
-    durations::add_mean(table, OpLabel::READ, MetricName::Staleness, &times);
-    durations::add_weighted_percentiles(
-        table,
-        OpLabel::READ,
-        MetricName::Staleness,
-        &times,
-        longest.weight,
-    );
+    durations::add_mean(table, OpLabel::READ, metric, &times);
+    durations::add_weighted_percentiles(table, OpLabel::READ, metric, &times, longest.weight);
 }
 
 /// The number of reads, probes and followed writes that could have shown an old value.
@@ -71,6 +73,7 @@ fn observations(tally: &LocationTally) -> u64 {
 /// statistic that depends on their length is a lower bound.
 fn add_partly_hidden(
     table: &mut ScopeTable,
+    metric: MetricName,
     distribution: KaplanMeier,
     longest: LongestStale,
     resolution: Resolution,
@@ -84,14 +87,14 @@ fn add_partly_hidden(
     let count: u64 = as_seen.iter().map(Histogram::count).sum();
     let mean = Estimate::without_interval(sum / count as f64, as_seen.len(), count);
     table.add_observed(
-        staleness(Stat::Mean),
+        MetricKey::new(OpKind::Read, metric, Stat::Mean),
         mean.in_unit(NANOS_PER_SECOND).into_lower_bound(),
     );
 
-    let least = percentiles(table, longest.weight, &as_seen);
-    let most = percentiles(table, longest.weight, &far_longer);
+    let least = percentiles(table, metric, longest.weight, &as_seen);
+    let most = percentiles(table, metric, longest.weight, &far_longer);
     for (least, most) in least.into_iter().zip(most) {
-        let measure = staleness(least.stat);
+        let measure = MetricKey::new(OpKind::Read, metric, least.stat);
         let estimate = least.nanos.estimate;
 
         let high = estimate.interval.map_or(estimate.value, |(_, high)| high);
@@ -104,22 +107,28 @@ fn add_partly_hidden(
     }
 }
 
-fn percentiles(table: &ScopeTable, weight: f64, trials: &[Histogram]) -> Vec<Percentile> {
+fn percentiles(
+    table: &ScopeTable,
+    metric: MetricName,
+    weight: f64,
+    trials: &[Histogram],
+) -> Vec<Percentile> {
     let trials: Vec<&Histogram> = trials.iter().collect();
-    durations::percentiles(table, weight, MetricName::Staleness, &trials)
-}
-
-fn staleness(stat: Stat) -> MetricKey {
-    MetricKey::new(OpKind::Read, MetricName::Staleness, stat)
+    durations::percentiles(table, weight, metric, &trials)
 }
 
 /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.
-pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]) {
+pub(super) fn add_visibility(
+    table: &mut ScopeTable,
+    tallies: &[&NamespaceTally],
+    longest: LongestStale,
+) {
     let thresholds = per_trial(tallies, |tally| &tally.thresholds);
     let fresh_at_commit = per_trial(&thresholds, |trial| {
         (trial.at_once, trial.at_once + trial.later.count())
     });
     if fresh_at_commit.iter().all(|&(_, writes)| writes == 0) {
+        add_visibility_from_windows(table, tallies, longest);
         return;
     }
     table.add_share(
@@ -149,4 +158,27 @@ pub(super) fn add_visibility(table: &mut ScopeTable, tallies: &[&NamespaceTally]
             table.add_observed(measure, estimate.in_unit(NANOS_PER_SECOND));
         }
     }
+}
+
+/// Derives t-visibility from each location's staleness windows, for reads that pass through caches,
+/// logs, or faults. If a location's reads can take several paths, the stalest one counts.
+fn add_visibility_from_windows(
+    table: &mut ScopeTable,
+    tallies: &[&NamespaceTally],
+    longest: LongestStale,
+) {
+    let pooled = per_trial(tallies, |tally| {
+        let mut windows = StaleTimes::default();
+        for location in tally.locations.iter().flatten() {
+            windows.merge(&location.stale_times);
+        }
+        windows
+    });
+    add_windows(
+        table,
+        MetricName::TVisibility,
+        &Vec::from_iter(&pooled),
+        longest,
+        Resolution::Fine,
+    );
 }

@@ -1,281 +1,265 @@
-//! How busy the servers of a station are: on average, in each phase, and at their peak.
+//! Estimates a station's utilization: its expected load in the busiest minute.
 //!
-//! The peak is the utilization in the busiest period. The plain maximum over the slices of the
-//! timeline would be too high, because it picks the slice with the most luck, and the more so the
-//! shorter the slices are. So periods of several lengths compete, up to the whole measured time,
-//! and the one with the highest lower confidence bound wins. A steady load then has its mean as its
-//! peak, and a shorter period wins only if it is busier beyond doubt. Incidents are few and known
-//! in advance, so they need less evidence.
-//!
-//! Slices widen with the duration, and would dilute the burst with which an incident begins or
-//! ends. So the seconds after those times compete as well.
+//! Taking the highest minute would mostly pick noise. Instead, windows of a minute and longer
+//! compete, and the highest lower confidence bound wins. A steady load then reports its mean, and a
+//! shorter window wins only if it's significantly busier.
 
 use std::ops::Range;
 
 use edgelag_base::StationIx;
-use edgelag_model::case::{Case, MetricKey, SLICES, Stage};
+use edgelag_model::case::{Stage, TimeGrid};
 use edgelag_sim::counters::StationTally;
-use edgelag_stats::{SampledEstimate, sampled_ratio};
+use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio};
 
-use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
-use crate::trials::phases::CountedPhase;
+use super::scope_table::NANOS_PER_SECOND;
 use crate::trials::{CaseTrials, per_trial};
 
-/// The lengths of the periods that compete for the peak, in slices of the timeline or in seconds.
-const PERIOD_SLICES: [usize; 3] = [10, 3, 1];
+const MINUTE: f64 = 60.0 * NANOS_PER_SECOND;
 
-/// A period's lower bound lies this many standard errors below its utilization. With a steady load,
-/// one of the 170 shorter periods then wins in about 2 of 100 runs.
+/// A backlog is sustained if it lasts this many nanoseconds.
+const SUSTAINED: f64 = 5.0 * NANOS_PER_SECOND;
+
+/// A lower bound lies this many standard errors below the estimate. The margin is wide because
+/// hundreds of windows compete.
 const STANDARD_ERRORS: f64 = 5.0;
 
-/// [`STANDARD_ERRORS`] for the time of an incident, which is fixed in advance, and not the busiest
-/// of many periods. The margin only keeps out incidents that last for a few requests.
-const STANDARD_ERRORS_OF_INCIDENTS: f64 = 2.0;
-
-/// The servers of a station in one trial.
-pub(super) struct ServerTrial<'a> {
-    tally: &'a StationTally,
-    /// Their number.
+/// A station's load over a sequence of bins. Windows are ranges of positions in that sequence.
+pub(super) struct LoadSeries<'a> {
+    tallies: Vec<&'a StationTally>,
     servers: f64,
+    bins: &'a [usize],
+    /// The totals before each position, and after the last.
+    prefix_sums: Vec<Load>,
+    /// The variance of the mean busy time per server, divided by that mean.
+    dispersion: f64,
+    /// The most work per server that closed-loop clients can queue up, in nanoseconds.
+    bounded_backlog: f64,
 }
 
-/// The servers of a station in each trial.
-pub(super) fn server_trials<'a>(
-    outcome: &'a CaseTrials,
-    station: StationIx,
-    servers: u32,
-) -> Vec<ServerTrial<'a>> {
-    let servers = f64::from(servers);
-    per_trial(&outcome.station_tallies(station), |&tally| ServerTrial {
-        tally,
-        servers,
-    })
+/// Totals for a window in nanoseconds, averaged over the trials.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Load {
+    pub(super) length: f64,
+    /// Per server.
+    pub(super) busy: f64,
+    /// Per server.
+    pub(super) demand: f64,
+    pub(super) queued: f64,
+    /// Per server.
+    background: f64,
+    /// The length times the weight of its sampling window, which scales the variance.
+    weighted_length: f64,
 }
 
-pub(super) fn add_mean_and_peak(table: &mut ScopeTable, trials: &[ServerTrial]) {
-    let case = table.case();
-    table.add(
-        MetricKey::UTILIZATION,
-        BusyPeriod::whole(case, trials).estimate(),
-    );
-
-    let peak = busiest_period(case, trials);
-    table.add(MetricKey::PEAK_UTILIZATION, peak.estimate());
-}
-
-/// Adds the mean in a phase.
-pub(super) fn add_phase(table: &mut ScopeTable, trials: &[ServerTrial], counted: &CountedPhase) {
-    let period = BusyPeriod::for_phase(trials, counted.group, counted.phase.stage);
-    table.add(MetricKey::UTILIZATION, period.estimate());
-}
-
-/// A part of the measured time.
-struct BusyPeriod {
-    /// For each trial that has the period: the busy time of an average server, and the length of
-    /// the period, both in nanoseconds.
-    trials: Vec<(f64, u64)>,
-    /// For how many instants a measured one stands, on average; 1 unless time is sampled.
-    time_weight: f64,
-}
-
-impl BusyPeriod {
-    /// No time yet. Incidents, and the seconds after them, are simulated without gaps.
-    const NEAR_INCIDENT: BusyPeriod = BusyPeriod {
-        trials: Vec::new(),
-        time_weight: 1.0,
-    };
-
-    fn whole(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
-        let length = case.duration.since(case.warmup).as_nanos();
-        BusyPeriod {
-            trials: per_trial(trials, |trial| {
-                (trial.tally.busy as f64 / trial.servers, length)
-            }),
-            time_weight: time_weight(case, 0..SLICES),
+impl Load {
+    fn work(self) -> f64 {
+        if self.is_deferred() {
+            self.demand
+        } else {
+            self.busy
         }
     }
 
-    fn for_phase(trials: &[ServerTrial], group: usize, stage: Stage) -> BusyPeriod {
-        let mut period = BusyPeriod::NEAR_INCIDENT;
-        for trial in trials {
-            let Some(stages) = trial.tally.phases.get(group) else {
+    /// Returns true if busy time understates the load, because it stops at 100% and omits the
+    /// writes that queue behind a catch-up.
+    fn is_deferred(self) -> bool {
+        self.demand > self.length || self.background > 0.0
+    }
+}
+
+impl<'a> LoadSeries<'a> {
+    pub(super) fn new(
+        trials: &'a CaseTrials,
+        grid: &TimeGrid,
+        station: StationIx,
+        bins: &'a [usize],
+    ) -> LoadSeries<'a> {
+        let tallies = trials.station_tallies(station);
+        let servers = f64::from(trials.case.stations[station].servers.unwrap_or(1));
+        let count = tallies.len() as f64;
+
+        let mut sum = Load::default();
+        let mut prefix_sums = vec![sum];
+        for &bin in bins {
+            let length = grid.bin_width(bin).as_nanos() as f64;
+            let mut periods = trials.case.sample.iter().flat_map(|sample| &sample.periods);
+            let period = periods.find(|period| period.times.contains(&grid.bin_times(bin).start));
+            sum.length += length;
+            sum.weighted_length += length * period.map_or(1.0, |period| period.weight as f64);
+
+            for load in tallies.iter().map(|tally| tally.bins[bin]) {
+                sum.busy += load.busy as f64 / servers / count;
+                sum.demand += load.demand as f64 / servers / count;
+                sum.background += load.background as f64 / servers / count;
+                sum.queued += load.queued as f64 / count;
+            }
+            prefix_sums.push(sum);
+        }
+
+        LoadSeries {
+            dispersion: dispersion(&tallies) / servers / count,
+            bounded_backlog: trials.case.closed_loops().clients * dispersion(&tallies) / servers,
+            tallies,
+            servers,
+            bins,
+            prefix_sums,
+        }
+    }
+
+    pub(super) fn all(&self) -> Range<usize> {
+        0..self.bins.len()
+    }
+
+    pub(super) fn load(&self, window: &Range<usize>) -> Load {
+        let (start, end) = (self.prefix_sums[window.start], self.prefix_sums[window.end]);
+        let length = end.length - start.length;
+
+        // Closed-loop clients fill a queue once, and then slow down with the servers.
+        let mut demand = end.demand - start.demand;
+        if demand <= length + self.bounded_backlog {
+            demand = demand.min(length);
+        }
+
+        Load {
+            length,
+            busy: end.busy - start.busy,
+            demand,
+            queued: end.queued - start.queued,
+            background: end.background - start.background,
+            weighted_length: end.weighted_length - start.weighted_length,
+        }
+    }
+
+    /// Returns a utilization that the window reaches beyond doubt.
+    pub(super) fn lower_bound(&self, window: &Range<usize>) -> f64 {
+        let load = self.load(window);
+        let variance = load.work() * self.dispersion * load.weighted_length / load.length;
+        (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
+    }
+
+    /// Estimates the utilization of the whole series, which covers a phase of this `stage`.
+    pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<SampledEstimate> {
+        let busiest = self.estimate(&self.busiest_window(self.all()))?;
+        if busiest.estimate.value < 1.0 && !self.backlogs(stage).is_empty() {
+            return self.saturated();
+        }
+        Some(busiest)
+    }
+
+    /// Returns the utilization at each position, as a step function that peaks at
+    /// [`LoadSeries::utilization`].
+    pub(super) fn profile(&self, stage: Option<Stage>) -> Vec<Option<Estimate>> {
+        let mut levels = vec![None; self.bins.len()];
+        let mut pending: Vec<(Range<usize>, Option<Estimate>)> = vec![(self.all(), None)];
+        while let Some((range, ceiling)) = pending.pop() {
+            let window = self.busiest_window(range.clone());
+            let Some(own) = self.estimate(&window) else {
                 continue;
             };
 
-            let phase = stages[stage as usize];
-            let length = phase.length.as_nanos();
-            if length > 0 {
-                let busy = phase.busy as f64 / trial.servers;
-                period.trials.push((busy, length));
-            }
+            // What is left beside a window can be shorter than a minute, and higher by chance.
+            let level = ceiling
+                .filter(|ceiling| ceiling.value < own.estimate.value)
+                .or(Some(own.estimate));
+            pending.extend([
+                (range.start..window.start, level),
+                (window.end..range.end, level),
+            ]);
+            levels[window].fill(level);
         }
-        period
+
+        let saturated = self.saturated().map(|sampled| sampled.estimate);
+        for position in self.backlogs(stage).into_iter().flatten() {
+            levels[position] = levels[position]
+                .filter(|level| level.value >= 1.0)
+                .or(saturated);
+        }
+        levels
     }
 
-    /// Successive seconds after the start or end of an incident, as far as they were measured.
-    fn for_seconds(trials: &[ServerTrial], change: usize, run: Range<usize>) -> BusyPeriod {
-        let mut period = BusyPeriod::NEAR_INCIDENT;
-        for trial in trials {
-            let seconds = trial.tally.seconds_after_changes().nth(change);
-            let Some(seconds) = seconds.and_then(|seconds| seconds.get(run.clone())) else {
-                continue;
-            };
-
-            let length: u64 = seconds.iter().map(|second| second.length.as_nanos()).sum();
-            if length > 0 {
-                let busy: u128 = seconds.iter().map(|second| second.busy).sum();
-                period.trials.push((busy as f64 / trial.servers, length));
-            }
-        }
-        period
+    fn saturated(&self) -> Option<SampledEstimate> {
+        sampled_ratio(&vec![(1.0, 1); self.tallies.len()])
     }
 
-    fn estimate(&self) -> Option<SampledEstimate> {
-        let mut sampled = sampled_ratio(&self.trials)?;
-        sampled.estimate.n = self.trials.len() as u64;
-        if let Some((low, high)) = &mut sampled.estimate.interval {
-            *low = low.max(0.0);
-            *high = high.min(sampled.estimate.value.max(1.0));
+    /// Finds the sustained backlogs that an incident causes, which a one-minute average would hide.
+    /// In a steady state, a backlog is a random excursion and not part of the expected load.
+    fn backlogs(&self, stage: Option<Stage>) -> Vec<Range<usize>> {
+        const MIN_BUSY: f64 = 0.99;
+        const MIN_QUEUE_LENGTH: f64 = 10.0;
+
+        if !matches!(stage, Some(Stage::During | Stage::Recovery)) {
+            return Vec::new();
         }
+
+        let is_backlogged = |window: &Range<usize>| {
+            let load = self.load(window);
+            let is_saturated = load.busy >= MIN_BUSY * load.length
+                && load.queued >= MIN_QUEUE_LENGTH * load.length;
+            is_saturated || self.lower_bound(window) > 1.0
+        };
+        self.windows(self.all(), SUSTAINED)
+            .filter(is_backlogged)
+            .collect()
+    }
+
+    fn busiest_window(&self, range: Range<usize>) -> Range<usize> {
+        let whole = self.load(&range);
+        let lengths = std::iter::successors(Some(MINUTE), |length| Some(3.0 * length));
+        let windows = lengths
+            .take_while(|&length| length < whole.length)
+            .flat_map(|length| self.windows(range.clone(), length));
+
+        let mut busiest = range.clone();
+        for window in windows {
+            // With few requests, every bound is negative except that of an idle window.
+            let load = self.load(&window);
+            let is_above_mean = load.work() / load.length > whole.work() / whole.length;
+            if is_above_mean && self.lower_bound(&window) > self.lower_bound(&busiest) {
+                busiest = window;
+            }
+        }
+        busiest
+    }
+
+    /// Yields the shortest window from each position that spans at least `length` nanoseconds.
+    fn windows(&self, range: Range<usize>, length: f64) -> impl Iterator<Item = Range<usize>> {
+        range.clone().map_while(move |start| {
+            let target = self.prefix_sums[start].length + length;
+            let end = self.prefix_sums.partition_point(|sum| sum.length < target);
+            (end <= range.end).then_some(start..end)
+        })
+    }
+
+    fn estimate(&self, window: &Range<usize>) -> Option<SampledEstimate> {
+        let load = self.load(window);
+        let ratios = per_trial(&self.tallies, |tally| {
+            let bins = self.bins[window.clone()].iter().map(|&bin| tally.bins[bin]);
+            let work: u128 = bins
+                .map(|bin| {
+                    if load.is_deferred() {
+                        bin.demand
+                    } else {
+                        bin.busy
+                    }
+                })
+                .sum();
+            (work as f64 / self.servers, load.length as u64)
+        });
+
+        let mut sampled = sampled_ratio(&ratios)?;
+        sampled.estimate.n = ratios.len() as u64;
         Some(sampled)
     }
-
-    /// A utilization that the period reaches beyond doubt. `dispersion` is the variance of the busy
-    /// time of an average server divided by its mean, in nanoseconds.
-    fn lower_bound(&self, standard_errors: f64, dispersion: f64) -> f64 {
-        let busy: f64 = self.trials.iter().map(|&(busy, _)| busy).sum();
-        let length: f64 = self.trials.iter().map(|&(_, length)| length as f64).sum();
-        if length == 0.0 {
-            return f64::NEG_INFINITY;
-        }
-
-        (busy - standard_errors * (busy * dispersion * self.time_weight).sqrt()) / length
-    }
-
-    fn utilization(&self) -> f64 {
-        self.lower_bound(0.0, 0.0)
-    }
 }
 
-/// Among the whole measured time and runs of slices or seconds, the period with the highest lower
-/// bound; or the time of an incident, if that is busier. Incidents may be shorter than a second.
-fn busiest_period(case: &Case, trials: &[ServerTrial]) -> BusyPeriod {
-    let dispersion = dispersion(trials);
-
-    let mut busiest = BusyPeriod::whole(case, trials);
-    let mut highest_bound = busiest.lower_bound(STANDARD_ERRORS, dispersion);
-    let mut periods = runs_of_slices(case, trials);
-    periods.extend(runs_of_seconds(trials));
-
-    // With few requests all bounds are negative, except that of an idle period.
-    periods.retain(|period| period.utilization() > busiest.utilization());
-    for period in periods {
-        let bound = period.lower_bound(STANDARD_ERRORS, dispersion);
-        if bound > highest_bound {
-            highest_bound = bound;
-            busiest = period;
-        }
-    }
-
-    let groups = trials.first().map_or(0, |trial| trial.tally.phases.len());
-    for group in 0..groups {
-        let during = BusyPeriod::for_phase(trials, group, Stage::During);
-        let bound = during.lower_bound(STANDARD_ERRORS_OF_INCIDENTS, dispersion);
-        if bound > highest_bound && during.utilization() > busiest.utilization() {
-            busiest = during;
-        }
-    }
-    busiest
-}
-
-/// The variance of the busy time of an average server divided by its mean, in nanoseconds.
+/// Returns the variance of a trial's busy time divided by its mean, in nanoseconds.
 ///
-/// With Poisson arrivals and service times S, the work in a period is a compound Poisson sum, whose
-/// variance divided by its mean is E(S²) / E(S). In a sample, the weights of keys and of thinned
-/// reads count as factors on S.
-fn dispersion(trials: &[ServerTrial]) -> f64 {
+/// With Poisson arrivals and service times S, the work in a window is a compound Poisson sum, so
+/// this is E(S²) / E(S). In a sample, the weights of keys and thinned reads are factors on S.
+fn dispersion(tallies: &[&StationTally]) -> f64 {
     const SQUARE_NANOS_PER_SQUARE_MICRO: f64 = 1e6;
 
-    let mut squares = 0.0;
-    let mut busy = 0.0;
-    for ServerTrial { tally, servers } in trials {
-        squares += tally.busy_squares as f64 * SQUARE_NANOS_PER_SQUARE_MICRO / (servers * servers);
-        busy += tally.busy as f64 / servers;
-    }
-
-    if busy > 0.0 { squares / busy } else { 0.0 }
-}
-
-/// The mean weight of the sampling windows in which some slices of the timeline are measured.
-fn time_weight(case: &Case, slices: Range<usize>) -> f64 {
-    let Some(sample) = &case.sample else {
-        return 1.0;
-    };
-
-    let mut sum = 0.0;
-    for period in &sample.periods {
-        let shared = slices.start.max(period.slices.start)..slices.end.min(period.slices.end);
-        sum += shared.len() as f64 * period.weight as f64;
-    }
-    sum / slices.len() as f64
-}
-
-/// All runs of successive seconds after the starts and ends of incidents that have one of the
-/// lengths [`PERIOD_SLICES`]. Each is a period of all trials: with random faults, one that only
-/// some trials have would win by the luck of those.
-fn runs_of_seconds(trials: &[ServerTrial]) -> Vec<BusyPeriod> {
-    let Some(first) = trials.first() else {
-        return Vec::new();
-    };
-
-    let mut periods = Vec::new();
-    for (change, seconds) in first.tally.seconds_after_changes().enumerate() {
-        for length in PERIOD_SLICES {
-            for end in length..=seconds.len() {
-                let period = BusyPeriod::for_seconds(trials, change, end - length..end);
-                if period.trials.len() == trials.len() {
-                    periods.push(period);
-                }
-            }
-        }
-    }
-    periods
-}
-
-/// All runs of successive slices after the warm-up that have one of the lengths [`PERIOD_SLICES`].
-fn runs_of_slices(case: &Case, trials: &[ServerTrial]) -> Vec<BusyPeriod> {
-    let Some(first_slice) = trials
-        .first()
-        .and_then(|trial| trial.tally.timeline().next())
-    else {
-        return Vec::new();
-    };
-    let slice_nanos = ((first_slice.to - first_slice.from) * NANOS_PER_SECOND).round() as u64;
-    let in_warmup = case.warmup.as_nanos().div_ceil(slice_nanos.max(1)) as usize;
-
-    let busy_by_trial: Vec<Vec<f64>> = per_trial(trials, |trial| {
-        let measured = trial.tally.timeline().skip(in_warmup);
-        measured
-            .map(|slice| slice.counts.busy as f64 / trial.servers)
-            .collect()
-    });
-    let slice_count = busy_by_trial[0].len();
-
-    // Servers are fully busy for moments under any load, and no monitor would call that a peak.
-    let lasts_a_second = |&slices: &usize| slices as f64 * slice_nanos as f64 >= NANOS_PER_SECOND;
-
-    let mut periods = Vec::new();
-    for slices in PERIOD_SLICES.into_iter().filter(lasts_a_second) {
-        for end in slices..=slice_count {
-            let trials = per_trial(&busy_by_trial, |busy| {
-                let sum: f64 = busy[end - slices..end].iter().sum();
-                (sum, slices as u64 * slice_nanos)
-            });
-            periods.push(BusyPeriod {
-                trials,
-                time_weight: time_weight(case, in_warmup + end - slices..in_warmup + end),
-            });
-        }
-    }
-    periods
+    let squares: f64 = tallies.iter().map(|tally| tally.busy_squares as f64).sum();
+    let busy: f64 = tallies.iter().map(|tally| tally.busy as f64).sum();
+    SQUARE_NANOS_PER_SQUARE_MICRO * squares / busy.max(1.0)
 }

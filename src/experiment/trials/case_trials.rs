@@ -72,6 +72,20 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
+    /// Returns the same trials with only the measurements of these segments.
+    pub(crate) fn restricted_to(&self, segments: &[usize]) -> CaseTrials<'a> {
+        CaseTrials {
+            trials: per_trial(&self.trials, |trial| trial.restricted_to(segments)),
+            numbers: self.numbers.clone(),
+            ..*self
+        }
+    }
+
+    /// Returns each trial's measured time in seconds.
+    pub(crate) fn measured_seconds(&self) -> Vec<f64> {
+        per_trial(&self.trials, |trial| trial.exposure.total as f64 / 1e9)
+    }
+
     /// The fingerprints of the trials, combined in their order.
     pub(crate) fn fingerprint(&self) -> u64 {
         let mut fingerprint: u64 = 0;
@@ -95,7 +109,7 @@ impl<'a> CaseTrials<'a> {
 
     /// What each trial counted in the namespace at this position.
     pub(crate) fn namespace_tallies(&self, namespace: usize) -> Vec<&NamespaceTally> {
-        per_trial(&self.trials, |trial| &trial.namespaces[namespace])
+        per_trial(&self.trials, |trial| &trial.namespaces[namespace].total)
     }
 
     /// What each trial counted in a namespace at one location; `None` unless all trials have counts
@@ -119,7 +133,7 @@ impl<'a> CaseTrials<'a> {
 
     /// What each trial counted at a station.
     pub(crate) fn station_tallies(&self, station: StationIx) -> Vec<&StationTally> {
-        per_trial(&self.trials, |trial| &trial.stations[station])
+        per_trial(&self.trials, |trial| &trial.stations[station].total)
     }
 }
 

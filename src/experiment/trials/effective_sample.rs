@@ -178,7 +178,7 @@ impl EffectiveSample {
 
     /// The effective sample for the time of an incident, which a sample simulates without gaps.
     pub(crate) fn in_stage(self, stage: Stage) -> EffectiveSample {
-        if stage != Stage::During {
+        if !matches!(stage, Stage::During | Stage::Recovery) {
             return self;
         }
         EffectiveSample {
@@ -214,6 +214,16 @@ impl EffectiveSample {
                 self.of_followed()
             }
             _ => self.of_op(op),
+        }
+    }
+
+    /// Returns how many writes one unlucky failover would lose together.
+    pub(crate) fn writes_per_burst(&self) -> f64 {
+        let burst = self.commits / self.bursts.max(self.trials);
+        if burst.is_finite() {
+            burst.max(self.weight())
+        } else {
+            self.weight()
         }
     }
 
@@ -366,7 +376,7 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
         );
         match fault.schedule {
             Schedule::Always if is_lossy => burst += measured,
-            Schedule::At { from, until } if is_lossy => burst += until.since(from),
+            Schedule::At { from, until } if is_lossy => burst += until.min(Time::END).since(from),
             Schedule::Drawn { .. } if namespace.policy.wipes_backups() => return 1.0,
             _ => {}
         }

@@ -46,7 +46,7 @@ impl LongestStale {
         }
     }
 
-    /// At one location, if `self` is the maximum at any location.
+    /// At one location, if `self` is the overall maximum.
     pub(crate) fn at(
         self,
         case: &Case,
@@ -59,6 +59,18 @@ impl LongestStale {
         LongestStale {
             nanos: evidence.longest(is_cut_short),
             is_cut_short,
+            ..self
+        }
+    }
+
+    /// Narrows the maximum to what `tallies` saw in one phase.
+    pub(crate) fn in_phase(
+        self,
+        namespace: &Namespace,
+        tallies: &[&LocationTally],
+    ) -> LongestStale {
+        LongestStale {
+            nanos: Evidence::new(namespace, tallies).seen(),
             ..self
         }
     }
@@ -130,7 +142,7 @@ impl Evidence {
 }
 
 /// Whether a time exceeds another by more than a fifth.
-pub(crate) fn is_clearly_longer(nanos: u64, other: u64) -> bool {
+fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > 1.2 * other as f64
 }
 

@@ -9,9 +9,9 @@ use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use edgelag_model::case::Case;
+use edgelag_model::case::{Case, TimeGrid};
 use edgelag_scenario::{ContentHash, Scenario};
-use edgelag_sim::counters::{FlowTally, NamespaceTally, Observations, StationTally};
+use edgelag_sim::counters::{FlowTally, Observations, Segmented, StationTally};
 
 /// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
 /// equal ids give equal trials.
@@ -86,22 +86,9 @@ pub fn matches_case(observations: &Observations, case: &Case) -> bool {
 
 /// A trial with the dimensions of a case, in which nothing was counted.
 pub(super) fn empty_trial(case: &Case) -> Observations {
-    let phase_times = case.phase_times(&[]).map(Arc::new);
-
-    let mut namespaces = Vec::new();
-    for namespace in &case.namespaces {
-        let mut tally =
-            NamespaceTally::new(case.locations.len(), std::iter::empty(), case.duration);
-        if namespace.has_faults {
-            tally.enable_fine_timeline();
-        }
-        if let Some(times) = &phase_times {
-            tally.enable_phases(times);
-        }
-        namespaces.push(tally);
-    }
-
-    let station = StationTally::new(case.warmup, case.duration, phase_times);
+    let grid = Arc::new(TimeGrid::new(case));
+    let namespace = Segmented::for_namespace(case, &grid, std::iter::empty());
+    let station = StationTally::empty(case, &grid);
     let links = if case.has_stations_or_links() {
         case.locations.len()
     } else {
@@ -109,10 +96,11 @@ pub(super) fn empty_trial(case: &Case) -> Observations {
     };
 
     Observations {
-        namespaces,
-        flows: FlowTally::per_flow(case),
+        namespaces: vec![namespace; case.namespaces.len()],
+        flows: FlowTally::per_flow(case, &grid),
         stations: vec![station; case.stations.len()],
-        egress: vec![0; links],
+        egress: vec![Segmented::new(0, &grid); links],
+        exposure: Segmented::new(0, &grid),
         fingerprint: 0,
         events: 0,
         faults: Vec::new(),

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use edgelag_base::{Duration, FlowIx};
 use edgelag_model::case::FlowFailure;
 use edgelag_sim::FailedFlow;
-use edgelag_sim::counters::FlowTally;
+use edgelag_sim::counters::{FlowTally, Segmented};
 
 use super::selection::{ReadSelector, weighted_median};
 
@@ -21,7 +21,7 @@ pub struct SelectedFlow {
 }
 
 /// The client with the greatest share of failed flows; `None` if none failed.
-pub(super) fn most_failed(tallies: &[FlowTally]) -> Option<FlowIx> {
+pub(super) fn most_failed(tallies: &[Segmented<FlowTally>]) -> Option<FlowIx> {
     let mut shares = Vec::new();
     for (position, tally) in tallies.iter().enumerate() {
         let outcomes = tally.outcomes();

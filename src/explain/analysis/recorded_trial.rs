@@ -5,7 +5,7 @@ use edgelag_base::{FlowIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::{Scenario, SingleCase};
-use edgelag_sim::counters::{FaultPeriod, FlowTally};
+use edgelag_sim::counters::{FaultPeriod, FlowTally, Segmented};
 use edgelag_sim::{History, Record, record_trial};
 
 use super::error::WhyError;
@@ -32,7 +32,7 @@ pub struct RecordedTrial<'a> {
     /// One of the selected reads that failed, if any did.
     pub(crate) failed: Option<FailedRead>,
     /// How the flows ended, in the order of the case; empty if the query asks for reads.
-    pub(crate) flows: Vec<FlowTally>,
+    pub(crate) flows: Vec<Segmented<FlowTally>>,
     faults: Vec<FaultPeriod>,
     single_case: SingleCase,
     trial: u32,

@@ -1,7 +1,7 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, MetricKey, MetricName, MetricSelector, Period, Threshold};
+use edgelag_model::case::{Case, MetricKey, MetricName, MetricSelector, Threshold};
 
 use crate::analysis::ReadHistory;
 
@@ -12,33 +12,22 @@ pub struct Target(MetricSelector);
 impl Target {
     pub(super) fn for_read(case: &Case, read: &ReadHistory) -> Target {
         let selection = MetricSelector::new(if read.cause.is_loss() {
-            MetricKey::LOST_WRITES
+            case.lost_writes_key()
         } else {
             MetricKey::STALE_RATE
         });
         if case.namespaces.len() == 1 {
-            return Target::new(case, selection);
+            return Target(selection);
         }
-        Target::new(
-            case,
-            selection.in_namespace(&case.namespaces[read.read.namespace].name),
-        )
+        Target(selection.in_namespace(&case.namespaces[read.read.namespace].name))
     }
 
     pub(super) fn for_flow(case: &Case, flow: FlowIx) -> Target {
         let selection = MetricSelector::new(MetricKey::FLOW_FAILURES);
         if case.flows.len() == 1 {
-            return Target::new(case, selection);
-        }
-        Target::new(case, selection.of_flow(&case.flows[flow].name))
-    }
-
-    /// A fault often leaves old values behind, so its own time would not tell the fixes apart.
-    fn new(case: &Case, selection: MetricSelector) -> Target {
-        if case.fixed_incidents().is_empty() {
             return Target(selection);
         }
-        Target(selection.in_period(Period::WholeRun))
+        Target(selection.of_flow(&case.flows[flow].name))
     }
 
     /// Whether it counts failed flows.
@@ -54,9 +43,6 @@ impl Target {
                 let name = name.replace('\\', r"\\").replace('"', r#"\""#);
                 labels.push(format!("{label}=\"{name}\""));
             }
-        }
-        if self.0.period == Period::WholeRun {
-            labels.push(r#"during="*""#.to_owned());
         }
 
         let metric = self.0.metric.to_string();

@@ -4,7 +4,7 @@
 /// [rules](super::TierSpec).
 ///
 /// The numbers label random streams and index counts, so a change would move results.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Tier {
     /// The caches in the memory of the application's processes.
     Local = 2,

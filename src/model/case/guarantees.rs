@@ -40,7 +40,7 @@ impl Case {
             MetricName::StaleRate | MetricName::Behind | MetricName::Staleness => {
                 self.is_never_stale(index)
             }
-            MetricName::ErrorRate | MetricName::FailedAfter => !namespace.may_fail,
+            MetricName::ErrorRate | MetricName::FailedRequests => !namespace.may_fail,
             MetricName::LostWrites => self.keeps_all_writes(namespace),
             MetricName::LostUpdates => {
                 !matches!(namespace.updates, UpdatesSpec::ReadThenWrite)

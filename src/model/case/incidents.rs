@@ -1,5 +1,4 @@
-//! The incidents of a case, which are its faults and its peaks of traffic, and the phases into
-//! which they divide a trial.
+//! Lists the faults, peaks, and cold start of a case, and names the phases around them.
 
 use std::fmt;
 use std::ops::Range;
@@ -9,12 +8,11 @@ use thiserror::Error;
 
 use edgelag_base::{LocationIx, Time};
 
-use super::phase_times::{ActiveTimes, PhaseTimes, Stage};
-use super::{Case, LocationFilter, Population};
-use crate::faults::{Fault, FaultEffect, FaultKind, Occurrence, Schedule};
+use super::{Case, LocationFilter, Namespace, Population};
+use crate::faults::{Fault, FaultEffect, FaultKind, Schedule};
 use crate::workload::ArrivalProcess;
 
-/// A fault or a peak of traffic.
+/// A fault, a traffic peak, or a cold start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Incident {
     /// The name of the fault, the peak or the flash crowd; for bursts, that of their clients.
@@ -26,6 +24,18 @@ pub struct Incident {
     pub locations: Vec<LocationIx>,
     /// When it happens.
     pub timing: Timing,
+    /// Whether it's a fault with a start but no end.
+    pub is_permanent: bool,
+}
+
+impl Incident {
+    /// Returns the scheduled periods, of which constant and random faults have none.
+    pub fn periods(&self) -> &[Range<Time>] {
+        match &self.timing {
+            Timing::Fixed(periods) => periods,
+            Timing::Constant | Timing::Random => &[],
+        }
+    }
 }
 
 /// What happens in an incident.
@@ -39,12 +49,14 @@ pub enum IncidentKind {
     Bursts,
     /// Many clients read one key.
     FlashCrowd,
+    /// All caches start empty.
+    ColdStart,
 }
 
 impl IncidentKind {
-    /// Whether the incident adds traffic. Otherwise it is a fault.
+    /// Whether the incident adds traffic.
     pub fn is_peak(self) -> bool {
-        !matches!(self, IncidentKind::Fault(_))
+        !matches!(self, IncidentKind::Fault(_) | IncidentKind::ColdStart)
     }
 }
 
@@ -54,8 +66,29 @@ pub enum Timing {
     /// In these periods, in every trial. They are in order of time, and cut at the end of the
     /// trial.
     Fixed(Vec<Range<Time>>),
+    /// All the time, as part of the steady state.
+    Constant,
     /// At other times in each trial.
     Random,
+}
+
+edgelag_base::named! {
+    /// The kind of a phase.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    pub enum Stage {
+        /// The steady state before the first fault or peak.
+        Before = "before",
+        /// While an incident is active. A cold start or a permanent fault counts as active until
+        /// the system settles.
+        During = "during",
+        /// From the end of an incident until errors, stale reads, backlog, and origin load are
+        /// back at their baseline.
+        Recovery = "recovery",
+        /// The steady state after recovery.
+        After = "after",
+        /// The hour in which a daily curve has the most traffic.
+        BusiestHour = "busiest_hour",
+    }
 }
 
 /// A part of the measured time.
@@ -63,7 +96,6 @@ pub enum Timing {
 pub struct Phase {
     /// The name of the incident; `None` for all incidents together.
     pub incident: Option<String>,
-    /// Before, during or after it.
     pub stage: Stage,
 }
 
@@ -81,8 +113,8 @@ impl Phase {
 impl fmt::Display for Phase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.incident {
-            Some(name) => write!(f, "{}:{name}", self.stage),
-            None => write!(f, "{}", self.stage),
+            Some(name) => write!(f, "{}:{name}", self.stage.name()),
+            None => write!(f, "{}", self.stage.name()),
         }
     }
 }
@@ -107,11 +139,10 @@ pub enum UnknownPhase {
 }
 
 impl Case {
-    /// With more names than this, only all incidents together have phases. Each operation is
-    /// counted once for each name, so the limit bounds time and memory.
+    /// With more names than this, incidents share their phases. The limit bounds time and memory.
     pub(crate) const MAX_NAMED_INCIDENTS: usize = 16;
 
-    /// The faults, then the peaks of traffic. The list is computed on each call.
+    /// Lists the faults, then the peaks, then the cold start. The list is computed on each call.
     pub fn incidents(&self) -> Vec<Incident> {
         let mut incidents = Vec::new();
 
@@ -131,6 +162,7 @@ impl Case {
                 kind: IncidentKind::Peak,
                 locations: Vec::new(),
                 timing: Timing::Fixed(periods),
+                is_permanent: false,
             });
         }
 
@@ -140,16 +172,42 @@ impl Case {
                 incidents.extend(self.peaks_of(population));
             }
         }
+
+        // A warm-up excludes the cold start from the results.
+        if self.starts_cold
+            && self.warmup == Time::ZERO
+            && self.namespaces.iter().any(Namespace::has_caches)
+        {
+            let instant = Time::ZERO..Time::ZERO;
+            incidents.push(Incident {
+                name: "cold-start".to_owned(),
+                kind: IncidentKind::ColdStart,
+                locations: Vec::new(),
+                timing: Timing::Fixed(vec![instant]),
+                is_permanent: false,
+            });
+        }
         incidents
     }
 
-    /// The names of the incidents that happen at the same times in every trial.
-    pub fn fixed_incidents(&self) -> Vec<String> {
+    /// Lists the incidents that divide the measured time into phases.
+    ///
+    /// Constant and random faults are part of the steady state, as is anything that spans all of
+    /// the measured time.
+    pub fn timed_incidents(&self) -> Vec<Incident> {
+        let is_inside = |time: Time| self.warmup < time && time < self.duration;
         let mut incidents = self.incidents();
-        incidents.retain(
-            |incident| matches!(&incident.timing, Timing::Fixed(periods) if !periods.is_empty()),
-        );
-        distinct_names(&incidents).into_iter().collect()
+        incidents.retain(|incident| {
+            incident.periods().iter().any(|period| {
+                let strikes_at_once = period.start == self.warmup && !incident.kind.is_peak();
+                strikes_at_once || is_inside(period.start) || is_inside(period.end)
+            })
+        });
+        incidents
+    }
+
+    pub fn has_incidents(&self) -> bool {
+        !self.timed_incidents().is_empty()
     }
 
     /// The clients on the two sides of a partition, the side that the fault names first; `None`
@@ -160,7 +218,7 @@ impl Case {
         let [
             Incident {
                 locations,
-                timing: Timing::Fixed(_),
+                timing: Timing::Fixed(_) | Timing::Constant,
                 ..
             },
         ] = &partitions[..]
@@ -185,10 +243,7 @@ impl Case {
     fn fault_incident(&self, parts: &[Fault]) -> Incident {
         let fault = &parts[0];
         let timing = match fault.schedule {
-            Schedule::Always => {
-                let period = Time::ZERO..self.duration;
-                Timing::Fixed(vec![period])
-            }
+            Schedule::Always => Timing::Constant,
             Schedule::At { from, .. } if from >= self.duration => Timing::Fixed(Vec::new()),
             Schedule::At { from, until } => {
                 let period = from..until.min(self.duration);
@@ -205,6 +260,13 @@ impl Case {
                 .flat_map(|part| self.fault_locations(part))
                 .collect(),
             timing,
+            is_permanent: matches!(
+                fault.schedule,
+                Schedule::At {
+                    until: Time::NEVER,
+                    ..
+                }
+            ),
         }
     }
 
@@ -250,6 +312,7 @@ impl Case {
                     kind,
                     locations: vec![stream.location],
                     timing: Timing::Fixed(pulses.periods(self.duration)),
+                    is_permanent: false,
                 }),
             }
         }
@@ -262,7 +325,7 @@ impl Case {
     /// # Errors
     /// No incident has this name, or the case has too many to report each.
     pub fn phase(&self, stage: Stage, name: &str) -> Result<Phase, UnknownPhase> {
-        let names = distinct_names(&self.incidents());
+        let names = distinct_names(&self.timed_incidents());
         if !names.contains(name) {
             return Err(UnknownPhase::NoSuchIncident {
                 name: name.to_owned(),
@@ -280,52 +343,14 @@ impl Case {
         }
     }
 
-    /// [`Phase::incident`] for each group of `IncidentTally::groups`; empty without incidents.
-    pub fn phase_groups(&self) -> Vec<Option<String>> {
-        let incidents = self.incidents();
-        if incidents.is_empty() {
-            return Vec::new();
+    /// Returns the names of the incidents that get their own phases. A lone incident needs none.
+    pub fn separate_incidents(&self) -> IndexSet<String> {
+        let names = distinct_names(&self.timed_incidents());
+        if (2..=Case::MAX_NAMED_INCIDENTS).contains(&names.len()) {
+            names
+        } else {
+            IndexSet::new()
         }
-
-        let mut groups = vec![None];
-        groups.extend(names_with_phases(&incidents).into_iter().map(Some));
-        groups
-    }
-
-    /// The phases of a trial with these occurrences of faults; `None` if the case has no incidents.
-    pub fn phase_times(&self, faults: &[Occurrence]) -> Option<PhaseTimes> {
-        let incidents = self.incidents();
-        if incidents.is_empty() {
-            return None;
-        }
-
-        let names = names_with_phases(&incidents);
-        let mut all = Vec::new();
-        let mut by_name = vec![Vec::new(); names.len()];
-        let mut add = |name: &str, period: Range<Time>| {
-            if let Some(index) = names.get_index_of(name) {
-                by_name[index].push(period.clone());
-            }
-            all.push(period);
-        };
-
-        for occurrence in faults {
-            let fault = &self.faults[usize::from(occurrence.fault)];
-            add(
-                &fault.name,
-                occurrence.from..occurrence.until.min(self.duration),
-            );
-        }
-        for peak in incidents.iter().filter(|incident| incident.kind.is_peak()) {
-            if let Timing::Fixed(periods) = &peak.timing {
-                for period in periods {
-                    add(&peak.name, period.clone());
-                }
-            }
-        }
-
-        let named = by_name.into_iter().map(ActiveTimes::new).collect();
-        Some(PhaseTimes::new(all, named, self.warmup..self.duration))
     }
 }
 
@@ -334,15 +359,4 @@ fn distinct_names(incidents: &[Incident]) -> IndexSet<String> {
         .iter()
         .map(|incident| incident.name.clone())
         .collect()
-}
-
-/// The names that have phases of their own. A single name needs none, because they would be those
-/// of all incidents together.
-fn names_with_phases(incidents: &[Incident]) -> IndexSet<String> {
-    let names = distinct_names(incidents);
-    if (2..=Case::MAX_NAMED_INCIDENTS).contains(&names.len()) {
-        names
-    } else {
-        IndexSet::new()
-    }
 }

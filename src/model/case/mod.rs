@@ -17,7 +17,6 @@ mod metrics;
 mod namespace;
 mod needs;
 mod peaks;
-mod phase_times;
 mod population;
 mod rounds;
 mod routing;
@@ -28,6 +27,7 @@ mod sites;
 mod slices;
 mod sweep_axis;
 mod thresholds;
+mod time_grid;
 mod trace;
 mod trial_limits;
 mod writes;
@@ -47,14 +47,13 @@ pub use change_stream::ChangeStream;
 pub use closed_loops::ClosedLoops;
 pub use flow::{Flow, FlowFailure, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use guarantees::Tail;
-pub use incidents::{Incident, IncidentKind, Phase, Timing, UnknownPhase};
+pub use incidents::{Incident, IncidentKind, Phase, Stage, Timing, UnknownPhase};
 pub use key_mix::KeyMix;
 pub use metrics::{
-    Better, Combine, EACH_LOCATION, Harm, Independent, METRICS, MetricDefinition, MetricKey,
-    MetricName, OpLabel, Prerequisite, RowSelection, Stat, TestedBy, Unit, WRITE_KINDS,
+    Better, Combine, Coverage, EACH_LOCATION, Harm, Independent, METRICS, MetricDefinition,
+    MetricKey, MetricName, OpLabel, Prerequisite, Stat, TestedBy, Unit, WRITE_KINDS,
 };
 pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan};
-pub use phase_times::{ActiveTimes, ByStage, PhaseTimes, Stage};
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use rounds::Rounds;
 pub use sample::{
@@ -67,6 +66,7 @@ pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
 pub use sweep_axis::SweepAxis;
 pub use thresholds::{LocationFilter, MetricSelector, Objective, Operator, Period, Threshold};
+pub use time_grid::{Episode, Segment, SegmentPosition, TimeGrid};
 pub use trace::{LocationShare, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
@@ -83,6 +83,8 @@ pub struct Case {
     /// Until this time, zero or earlier, the caches fill and no request waits for a server or a
     /// link.
     pub queues_begin: Time,
+    /// Whether the trial starts with empty caches instead of a steady state.
+    pub starts_cold: bool,
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
     /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
@@ -110,8 +112,8 @@ pub struct Case {
     pub stations: Vec<StationSpec>,
     /// Bandwidth of the link of each location, `None` if unlimited; empty if none is limited.
     pub bandwidths: Vec<Option<Bandwidth>>,
-    /// Capacity of the caches that the namespaces at each location share, `None` if they share none;
-    /// empty if no site has a capacity.
+    /// Capacity of the caches that the namespaces at each location share, `None` if they share
+    /// none; empty if no site has a capacity.
     pub capacities: Vec<Option<Capacity>>,
     /// The limits that the results must meet.
     pub thresholds: Vec<Threshold>,
@@ -253,6 +255,20 @@ impl Case {
         let is_tested = self.loses_writes() || may_change_leader;
 
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
+    }
+
+    /// Returns what `lost_writes` means in this case: a rate if only steady causes can lose writes,
+    /// and otherwise a count per incident.
+    pub fn lost_writes_key(&self) -> MetricKey {
+        let can_lose_writes = self
+            .namespaces
+            .iter()
+            .any(|namespace| self.tests_for_lost_writes(namespace));
+        if can_lose_writes && !self.has_incidents() {
+            MetricKey::LOST_WRITE_RATE
+        } else {
+            MetricKey::LOST_WRITES
+        }
     }
 
     /// The caches of a namespace that its writes purge, tier by tier.

@@ -156,6 +156,7 @@ impl Needs {
             seed: _,
             rounds: _,
             queues_begin: _,
+            starts_cold: _,
             warmup: _,
             duration: _,
             // They are not simulated.

@@ -1,9 +1,67 @@
 //! The traffic of a case at its peaks, for estimates of load.
 
+use std::ops::Range;
+
+use edgelag_base::{Duration, Time};
+
 use super::{Case, Stream};
 use crate::workload::Peak;
 
+const HOUR: Duration = Duration::from_nanos(3_600_000_000_000);
+const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
+
 impl Case {
+    /// Returns the operations per second at `time`, not counting peaks.
+    pub fn regular_rate_at(&self, time: Time) -> f64 {
+        let streams = self.populations.iter().flat_map(|clients| &clients.streams);
+        streams
+            .filter(|stream| {
+                stream.peak.is_none()
+                    && (stream.process.follows_day() || stream.process.is_steady())
+            })
+            .map(|stream| stream.process.rate_at(time))
+            .sum()
+    }
+
+    pub fn has_daily_curve(&self) -> bool {
+        let mut streams = self.populations.iter().flat_map(|clients| &clients.streams);
+        streams.any(|stream| stream.process.follows_day())
+    }
+
+    /// Returns the hour with the most traffic, once for each measured day.
+    ///
+    /// The list is empty without a daily curve, or if the trial measures no more than an hour.
+    pub(super) fn busiest_hour(&self) -> Vec<Range<Time>> {
+        const STEPS_PER_HOUR: usize = 4;
+        const STEP: Duration = Duration::from_nanos(HOUR.as_nanos() / STEPS_PER_HOUR as u64);
+
+        if !self.has_daily_curve() || self.duration.since(self.warmup) <= HOUR {
+            return Vec::new();
+        }
+
+        let every =
+            |first: Time, step| std::iter::successors(Some(first), move |&time| Some(time + step));
+        let traffic = |start: Time| -> f64 {
+            every(start + STEP.half(), STEP)
+                .take(STEPS_PER_HOUR)
+                .map(|time| self.regular_rate_at(time))
+                .sum()
+        };
+        let fits = |&start: &Time| start + HOUR <= self.duration;
+
+        let starts = every(self.warmup, STEP)
+            .take(24 * STEPS_PER_HOUR)
+            .take_while(fits);
+        let busiest = starts
+            .map(|start| (start, traffic(start)))
+            .max_by(|(_, a), (_, b)| a.total_cmp(b));
+        let first = busiest.map_or(self.warmup, |(start, _)| start);
+        every(first, DAY)
+            .take_while(fits)
+            .map(|start| start..start + HOUR)
+            .collect()
+    }
+
     /// The greatest factor by which a peak multiplies rates; 1 without peaks.
     pub fn highest_factor(&self) -> f64 {
         let factors = self.peaks.iter().map(|peak| peak.factor);

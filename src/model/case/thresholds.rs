@@ -1,6 +1,6 @@
 //! Thresholds and objectives: the limits that the results must meet, and what is optimized.
 
-use super::MetricKey;
+use super::{MetricKey, Phase, Stage};
 
 /// A metric and the part of a case that it covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -27,52 +27,46 @@ pub enum LocationFilter {
     Each,
     /// The location with this code, such as `FRA`.
     One(String),
-    /// The locations on one side of a partition form one sample. Only for shares of operations.
+    /// The locations on one side of a partition form one sample. Only for rates and means.
     Side(Vec<String>),
 }
 
-/// The time that a metric covers. An *incident* is a fault at a fixed time, or a peak of
-/// traffic.
+/// The time that a selector covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Period {
-    /// During the worst incident, if the case has incidents and
-    /// [`MetricKey::is_taken_during_incidents`]; otherwise the whole run.
-    Usual,
-    /// From the end of the warm-up to that of the trial.
-    WholeRun,
-    /// Before the first incident.
-    Before,
-    /// During all incidents together.
-    During,
-    /// After the last incident.
-    After,
-    /// During the incident with this name.
-    Incident(String),
+    /// Every phase, with the worst one counting. A case without phases has only the whole run.
+    Worst,
+    /// Normal operation: the first steady phase, or the whole run if the case has no incidents.
+    Normal,
+    /// One phase.
+    Phase(Phase),
+}
+
+impl Period {
+    /// Selects a stage of all incidents combined.
+    pub const fn stage(stage: Stage) -> Period {
+        Period::Phase(Phase::for_all(stage))
+    }
+
+    /// Selects the time during the incident with this name.
+    pub fn during(incident: &str) -> Period {
+        Period::Phase(Phase {
+            incident: Some(incident.to_owned()),
+            stage: Stage::During,
+        })
+    }
 }
 
 impl MetricSelector {
-    /// The metric of a whole case, in its usual period.
+    /// The metric of a whole case, in its worst phase.
     pub fn new(metric: MetricKey) -> MetricSelector {
         MetricSelector {
             metric,
             namespace: None,
             flow: None,
             locations: LocationFilter::Together,
-            period: Period::Usual,
+            period: Period::Worst,
         }
-    }
-
-    /// Whether it has values before, during and after incidents.
-    pub fn has_phases(&self) -> bool {
-        match self.locations {
-            LocationFilter::Together => self.metric.has_phases(),
-            _ => self.metric.has_phases_at_locations(),
-        }
-    }
-
-    /// Whether it stands for the worst incident in a case that has any.
-    pub fn is_taken_during_incidents(&self) -> bool {
-        self.period == Period::Usual && self.has_phases() && self.metric.is_taken_during_incidents()
     }
 
     /// Restricts the selection to the namespace with this name.

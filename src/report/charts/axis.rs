@@ -235,7 +235,7 @@ impl TickUnit {
         let unit = match quantity {
             Quantity::Seconds => Unit::Seconds,
             Quantity::Share => Unit::Share,
-            _ => Unit::Count,
+            Quantity::Number => Unit::Count,
         };
         let scale = Rounded::new(unit, top, 1).scale;
         TickUnit {

@@ -78,7 +78,7 @@ impl Tone {
                 name: MetricName::Staleness,
                 ..
             } => Tone::Old,
-            MetricKey::PEAK_UTILIZATION => Tone::Neutral,
+            MetricKey::UTILIZATION => Tone::Neutral,
             _ if metric.harm().is_some() => Tone::Failed,
             _ => Tone::Neutral,
         }

@@ -57,8 +57,8 @@ const NAMESPACE: Columns = &column(
 const LOCATION: Columns = &column("location", "Location; `*` for all locations");
 const PHASE: Columns = &column(
     "phase",
-    "`*` for the whole run; `before`, `during` or `after` for all faults and peaks combined; \
-     `during:NAME` and so on for a specific one",
+    "`before`, `during`, `recovery`, `after`, or `busiest_hour`; `during:NAME` or `recovery:NAME` \
+     for one of several incidents; `*` for a value that has no phase",
 );
 const OP: Columns = &column(
     "op",
@@ -221,18 +221,6 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "recovery.csv",
-        about: "Effects of each fault after it ends. Written for scenarios with `[fault.NAME]` \
-                tables.",
-        groups: &[
-            SCOPE,
-            &column("fault", "Fault name"),
-            KIND_OF_FAULT,
-            METRIC_WITH_VALUE,
-            SAMPLE,
-        ],
-    },
-    TableFile {
         name: "thresholds.csv",
         about: "One row per threshold and case, and one for the objective of each case. With \
                 several namespaces or locations, the row has the worst value. Written for \
@@ -293,6 +281,7 @@ pub static TABLES: &[TableFile] = &[
                 "`b lower` or `b higher` if the difference is significant, else \
                  `no significant difference` or `identical`",
             ),
+            PHASE,
         ],
     },
     TableFile {

@@ -70,9 +70,12 @@ pub(super) fn causes(report: &Report) -> CsvTable {
         let by_phase =
             phases.map(|(phase, points)| (curves.scope().in_phase(phase.clone()), points));
 
-        for (scope, points) in [(curves.scope(), &curves.causes)]
-            .into_iter()
-            .chain(by_phase)
+        for (scope, points) in [(
+            curves.scope().with_phase(curves.phase.clone()),
+            &curves.causes,
+        )]
+        .into_iter()
+        .chain(by_phase)
         {
             for point in points {
                 let line = key_of(report, curves)

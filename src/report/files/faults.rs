@@ -1,11 +1,10 @@
-//! The tables of faults: when they occur, and the recovery from each.
+//! The table of when and where faults occur.
 
 use edgelag_experiment::Faults;
 
 use super::csv_table::CsvTable;
 use super::line::Line;
 use crate::contents::Report;
-use crate::text::format::csv_number;
 
 pub(super) fn intervals(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("faults.csv");
@@ -21,22 +20,6 @@ pub(super) fn intervals(report: &Report) -> CsvTable {
                 .plain(interval.kind)
                 .number(interval.from)
                 .number(interval.to);
-            table.add(line);
-        }
-    }
-    table
-}
-
-pub(super) fn recoveries(report: &Report) -> CsvTable {
-    let mut table = CsvTable::new("recovery.csv");
-    for faults in &report.faults {
-        for recovery in &faults.recoveries {
-            let line = key_of(report, faults)
-                .name(&recovery.fault)
-                .plain(recovery.kind)
-                .plain(recovery.metric.name())
-                .plain(recovery.stat.name())
-                .estimate_with_unit(&recovery.estimate, recovery.metric.unit(), csv_number);
             table.add(line);
         }
     }

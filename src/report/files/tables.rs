@@ -10,7 +10,7 @@ use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
 /// In the order in which they are listed.
-const WRITERS: [fn(&Report) -> CsvTable; 11] = [
+const WRITERS: [fn(&Report) -> CsvTable; 10] = [
     summary,
     thresholds::table,
     comparison,
@@ -21,7 +21,6 @@ const WRITERS: [fn(&Report) -> CsvTable; 11] = [
     curves::causes,
     curves::timeline,
     faults::intervals,
-    faults::recoveries,
 ];
 
 /// The tables that have rows.
@@ -38,7 +37,7 @@ fn summary(report: &Report) -> CsvTable {
     let swept = sweep::cells_by_case(report);
 
     let mut table = CsvTable::with_axes("summary.csv", report.axes);
-    for row in report.summary.rows_with_phases() {
+    for row in report.summary.reported_rows() {
         let line = key_of(report, row)
             .estimate_with_unit(&row.estimate, row.unit(), csv_number)
             .name(&row.scope().phase_or_star());
@@ -76,7 +75,8 @@ fn comparison(report: &Report) -> CsvTable {
             .number(pair.b.estimate.value)
             .number(pair.difference.value)
             .interval(pair.difference.interval, csv_number)
-            .plain(pair.verdict.name());
+            .plain(pair.verdict.name())
+            .name(&pair.a.scope().phase_or_star());
         table.add(line);
     }
     table

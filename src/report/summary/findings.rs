@@ -8,9 +8,9 @@ use itertools::Itertools;
 use edgelag_experiment::{MetricValue, are_different};
 use edgelag_model::case::{Better, MetricKey, MetricSelector, Unit};
 
-use super::DecidedRun;
 use super::sheet::{Axis, Role, Series, Sheet};
 use super::text::{list, list_with};
+use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
@@ -77,7 +77,7 @@ pub(super) fn lines(
     };
 
     // All traffic may fall into one phase, which leaves nothing to compare.
-    if lines.is_empty() && run.asks_nothing() && harm.is_none() {
+    if lines.is_empty() && run.asks_nothing() && room == MAX_LINES {
         let sheet = breakdown.unwrap_or(sheet);
         lines = statements(run, sheet.series.iter().map(|it| (sheet, it)).collect());
     }
@@ -117,23 +117,16 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
         } else {
             ", but old values lasted"
         };
-        line += &format!("{lead} for up to {time}");
+        line += &if longest.is_unbounded() {
+            format!("{lead} for up to {time} or more")
+        } else {
+            format!("{lead} for up to {time}")
+        };
 
         let own_cause = run
             .cause(0, &series.selection)
-            .filter(|&it| Some(it) != cause);
-        let bound = longest.is_at_least.then(|| match longest.range() {
-            (_, f64::INFINITY) => "longer is possible".to_owned(),
-            (_, bound) => format!("{} is possible", amount(MetricKey::MAX_STALENESS, bound)),
-        });
-        let remarks = own_cause
-            .map(str::to_owned)
-            .into_iter()
-            .chain(bound)
-            .join("; ");
-        if !remarks.is_empty() {
-            line += &format!(" ({remarks})");
-        }
+            .filter(|&own| Some(own) != cause);
+        line.extend(own_cause.map(|cause| format!(" due to {cause}")));
     }
     Some(line)
 }
@@ -173,6 +166,11 @@ fn largest_differences(
         .filter(|it| it.differs(&focus))
         .collect();
     if differing.is_empty() {
+        // Next to a line about an incident's damage, this would read as a contradiction.
+        if sheet.axis == Axis::Phases && room < MAX_LINES {
+            return Vec::new();
+        }
+
         let compared = sheet.series.iter().filter(|it| it.ranked(&focus).len() > 1);
         let labels = compared
             .map(|it| it.metric().label_without_stat())
@@ -281,7 +279,7 @@ fn trend(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Option<String> {
             || series.are_alike(it, last)
     };
 
-    let text = |value| run.value_text(series.metric(), value);
+    let text = |value| run.number_text(series.metric(), value);
     let title = run.title(&series.selection, None);
     series
         .values()
@@ -307,12 +305,13 @@ pub(super) fn statement(run: &DecidedRun, sheet: &Sheet, series: &Series) -> Str
             .unwrap_or_default(),
         [(subject, value)] => {
             let mut text = run.value_text(metric, value);
-            text += &match sheet.axis {
-                Axis::Single => String::new(),
-                Axis::Cases => format!(" with {}", sheet.subjects[subject].name),
-                Axis::Namespaces => format!(" in {}", sheet.subjects[subject].name),
-                Axis::Phases => format!(" {}", sheet.subjects[subject].name),
-            };
+            if sheet.axis != Axis::Single {
+                text += &format!(
+                    " {}{}",
+                    sheet.axis.preposition(),
+                    sheet.subjects[subject].name
+                );
+            }
             let cause = run.cause(
                 sheet.subjects[subject].case,
                 &series.cells[subject].selection,
@@ -365,14 +364,14 @@ fn change(
         ),
     };
 
-    let (from, to) = (run.value_text(metric, from), run.value_text(metric, to));
+    let (from, to) = (run.number_text(metric, from), run.number_text(metric, to));
     Some(format!(
         "{from} → {to} {preposition}{}{size}",
         sheet.subjects[subject].name
     ))
 }
 
-/// Such as `best never (every strict quorum), worst 6.2% (R=1, W=1)`.
+/// Such as `never with every strict quorum; highest with R=1, W=1 (6.2%)`.
 fn tiers(
     run: &DecidedRun,
     sheet: &Sheet,
@@ -392,16 +391,30 @@ fn tiers(
             .sorted()
             .collect_vec();
         let values = run.values_text(series.metric(), tier.iter().map(|&(_, value)| value));
-        parts.push(format!("{values} ({})", group_name(run, sheet, &subjects)));
+        parts.push((
+            values,
+            format!(
+                "{}{}",
+                sheet.axis.preposition(),
+                group_name(run, sheet, &subjects)
+            ),
+        ));
     }
 
-    let all = parts.join(", ");
+    let all = parts
+        .iter()
+        .map(|(values, who)| format!("{values} {who}"))
+        .join("; ");
     match &parts[..] {
-        [best, _, .., worst] if all.chars().count() > MAX_LIST_CHARACTERS => {
-            match series.metric().better() {
-                Better::Neither => format!("lowest {best}, highest {worst}"),
-                Better::Lower | Better::Higher => format!("best {best}, worst {worst}"),
-            }
+        [(best, best_names), _, .., (worst, worst_names)]
+            if all.chars().count() > MAX_LIST_CHARACTERS =>
+        {
+            let extreme = if series.metric().better() == Better::Higher {
+                "lowest"
+            } else {
+                "highest"
+            };
+            format!("{best} {best_names}; {extreme} {worst_names} ({worst})")
         }
         _ => all,
     }
@@ -414,7 +427,7 @@ fn group_name(run: &DecidedRun, sheet: &Sheet, subjects: &[usize]) -> String {
         .subjects
         .iter()
         .positions(|it| it.mechanism == *mechanism);
-    if subjects.len() > 2 && !mechanism.is_empty() && with_mechanism.eq(subjects.iter().copied()) {
+    if subjects.len() > 3 && !mechanism.is_empty() && with_mechanism.eq(subjects.iter().copied()) {
         return format!("every {mechanism}");
     }
     if sheet.axis == Axis::Cases {

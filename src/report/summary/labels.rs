@@ -4,8 +4,8 @@ use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Decision, MainCause, MetricValue, digits_to_distinguish};
 use edgelag_model::case::{
-    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Stage, Timing,
-    Unit,
+    Better, Case, Coverage, IncidentKind, LocationFilter, MetricKey, MetricName, MetricSelector,
+    Period, Phase, Stage, Unit,
 };
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
@@ -20,94 +20,76 @@ use crate::text::numbers::{
 /// Longer names of namespaces, flows, locations and faults lose their middle.
 const MAX_NAME_CHARACTERS: usize = 24;
 
-/// The faults and peaks of a run that happen at fixed times.
+/// The incidents that divide a run's cases into phases.
 pub(super) struct Incidents {
-    /// Empty if all of them last for the whole trial, and so are the steady state.
     names: Vec<String>,
-    /// `fault`, `peak`, or `fault or peak`.
+    /// `fault`, `peak`, `cold start`, or `incident` for a mix.
     noun: &'static str,
+    has_daily_curve: bool,
 }
 
 impl Incidents {
     pub(super) fn new(decision: &Decision) -> Incidents {
-        let mut fixed = Vec::new();
-        let mut are_timed = false;
-        for case in decision.candidates.iter().map(Candidate::case) {
-            for incident in case.incidents() {
-                let Timing::Fixed(periods) = &incident.timing else {
-                    continue;
-                };
-                if let Some(period) = periods.iter().find(|it| it.end > case.warmup) {
-                    are_timed |= period.start > case.warmup || period.end < case.duration;
-                    fixed.push(incident);
-                }
-            }
-        }
-        if !are_timed {
-            fixed.clear();
-        }
+        let cases = || decision.candidates.iter().map(Candidate::case);
+        let incidents = cases().flat_map(Case::timed_incidents).collect_vec();
+        let mut nouns = incidents.iter().map(|incident| match incident.kind {
+            IncidentKind::Fault(_) => "fault",
+            IncidentKind::Peak | IncidentKind::Bursts | IncidentKind::FlashCrowd => "peak",
+            IncidentKind::ColdStart => "cold start",
+        });
 
-        let noun = match fixed.iter().map(|it| it.kind.is_peak()).all_equal_value() {
-            Ok(true) => "peak",
-            Ok(false) => "fault",
-            Err(_) => "fault or peak",
-        };
-        let names = fixed.into_iter().map(|it| it.name).unique().collect();
-        Incidents { names, noun }
+        Incidents {
+            noun: nouns.all_equal_value().unwrap_or("incident"),
+            names: incidents
+                .into_iter()
+                .map(|incident| incident.name)
+                .unique()
+                .collect(),
+            has_daily_curve: cases().any(Case::has_daily_curve),
+        }
     }
 
-    /// Whether there is a time before or after any of them.
     pub(super) fn are_timed(&self) -> bool {
         !self.names.is_empty()
     }
 
-    /// Whether any of them is a peak.
-    pub(super) fn have_peaks(&self) -> bool {
+    pub(super) fn are_several(&self) -> bool {
+        self.names.len() > 1
+    }
+
+    /// Returns true if any incident is a peak or a cold start.
+    pub(super) fn add_load(&self) -> bool {
         self.noun != "fault"
     }
 
-    /// The period during each of them or, of very many, during all together.
-    pub(super) fn periods(&self, case: &Case) -> Vec<Period> {
-        let names = self.names.iter();
-        if names
-            .clone()
-            .any(|it| case.phase(Stage::During, it).is_err())
-        {
-            return vec![Period::During];
-        }
-        names.cloned().map(Period::Incident).collect()
-    }
-
-    /// Such as `during the fault`; `None` for the whole run. The usual period is the worst
-    /// incident.
-    pub(super) fn when(&self, period: &Period) -> Option<String> {
-        let noun = self.noun;
-        let all = match (self.names.len(), noun.contains(' ')) {
-            (..=1, _) => format!("the {noun}"),
-            (_, false) => format!("the {noun}s"),
-            (_, true) => "the faults and peaks".to_owned(),
+    /// Describes a phase, such as `during the fault`.
+    pub(super) fn when(&self, phase: &Phase) -> String {
+        let name = match &phase.incident {
+            Some(name) if self.are_several() => Some(short(name)),
+            _ => None,
         };
-
-        Some(match period {
-            Period::WholeRun => return None,
-            Period::Usual if !self.are_timed() => return None,
-            Period::Before => format!("before {all}"),
-            Period::After => format!("after {all}"),
-            Period::Usual if self.names.len() > 1 => format!("during the worst {noun}"),
-            Period::Incident(name) if self.names.len() != 1 => format!("during {}", short(name)),
-            Period::Usual | Period::During | Period::Incident(_) => format!("during {all}"),
-        })
+        let all = format!(
+            "the {}{}",
+            self.noun,
+            if self.are_several() { "s" } else { "" }
+        );
+        match (phase.stage, name) {
+            (Stage::BusiestHour, _) => "in the busiest hour".to_owned(),
+            (Stage::Recovery, Some(name)) => format!("in recovery from {name}"),
+            (Stage::Recovery, None) => "in recovery".to_owned(),
+            (stage, name) => format!("{} {}", stage.name(), name.unwrap_or(all)),
+        }
     }
 }
 
 impl DecidedRun<'_> {
-    /// The name of a metric with its namespace, flow and location, such as `stale reads (pages)`.
+    /// The name of a metric with its namespace, flow and location, such as `stale reads in pages`.
     /// With a `value`, it names those that the value comes from.
     pub(super) fn label(&self, selection: &MetricSelector, value: Option<&MetricValue>) -> String {
         selection.metric.label() + &self.qualifiers(selection, value)
     }
 
-    /// The part of [`DecidedRun::label`] in parentheses, after a space; may be empty.
+    /// The part of [`DecidedRun::label`] after the metric, with a leading space; may be empty.
     pub(super) fn qualifiers(
         &self,
         selection: &MetricSelector,
@@ -129,56 +111,53 @@ impl DecidedRun<'_> {
             location = location.or(value.location.as_deref());
         }
 
-        let mut parts: Vec<String> = flow
-            .into_iter()
-            .chain(namespace)
-            .map(|it| short(it))
-            .collect();
-        let location = match (location, &selection.locations) {
-            (Some(name), _) => Some(self.names.location(name)),
-            (None, LocationFilter::Each) => Some("worst location".to_owned()),
-            (None, LocationFilter::Side(names)) => Some(match names.first() {
-                Some(name) => self.names.location(name) + " side",
-                None => "worse side".to_owned(),
-            }),
+        let place = |name| shorten(&self.names.location(name), MAX_NAME_CHARACTERS);
+        let mut text = String::new();
+        text.extend(flow.map(|name| format!(" of {}", short(name))));
+        text.extend(namespace.map(|name| format!(" in {}", short(name))));
+        text.extend(match (location, &selection.locations) {
+            (Some(name), _) => Some(format!(
+                " {} {}",
+                if namespace.is_some() { "at" } else { "in" },
+                place(name)
+            )),
+            (None, LocationFilter::Each) => Some(" at the worst location".to_owned()),
+            (None, LocationFilter::Side(names)) => Some(format!(
+                " on the {} side",
+                names
+                    .first()
+                    .map_or_else(|| "worse".to_owned(), |name| place(name))
+            )),
             (None, LocationFilter::Together | LocationFilter::One(_)) => None,
-        };
-        parts.extend(location.map(|it| shorten(&it, MAX_NAME_CHARACTERS)));
-        if parts.is_empty() {
-            return String::new();
-        }
-        format!(" ({})", parts.join(", "))
+        });
+        text
     }
 
     /// The time that a metric covers, such as `during the fault`; `None` if it is obvious. With a
-    /// `value`, it names the incident that the value comes from.
+    /// `value`, it names the phase that the value comes from.
     pub(super) fn when(
         &self,
         selection: &MetricSelector,
         value: Option<&MetricValue>,
     ) -> Option<String> {
-        if selection.period != Period::Usual {
-            return self.incidents.when(&selection.period);
+        let incidents = &self.incidents;
+        match (&selection.period, value) {
+            (Period::Phase(phase), _) => Some(incidents.when(phase)),
+            // If the worst value is zero, every phase has it.
+            (_, Some(value))
+                if value.value() == 0.0 && selection.metric.better() == Better::Lower =>
+            {
+                None
+            }
+            (_, Some(value)) => value.phase.as_ref().map(|phase| incidents.when(phase)),
+            (Period::Worst, None)
+                if selection.metric.is_time_average()
+                    && (incidents.are_timed() || incidents.has_daily_curve) =>
+            {
+                Some("in the worst phase".to_owned())
+            }
+            (Period::Worst | Period::Normal, None) => None,
         }
-        if !self.incidents.are_timed() {
-            return None;
-        }
-        // Next to shares by phase, any other share would be taken for that of the incident.
-        if !selection.is_taken_during_incidents() {
-            let time = match selection.metric {
-                MetricKey::PEAK_UTILIZATION => "at its highest",
-                MetricKey::LOST_WRITES => "over the whole run",
-                metric if metric.unit() == Unit::Share && metric.is_diluted_by_calm() => {
-                    "over the whole run"
-                }
-                _ => return None,
-            };
-            return Some(time.to_owned());
-        }
-
-        let incident = value.and_then(|it| it.phase.as_ref()?.incident.clone());
-        self.incidents
-            .when(&incident.map_or(Period::Usual, Period::Incident))
     }
 
     /// [`DecidedRun::label`] and [`DecidedRun::when`].
@@ -192,16 +171,21 @@ impl DecidedRun<'_> {
 
     /// A value with its unit, and with enough digits to tell it from any threshold on it.
     pub(super) fn value_text(&self, metric: MetricKey, value: &MetricValue) -> String {
-        let is_count_of_events = metric.unit() == Unit::Share
+        let is_count_of_events = (metric.unit() == Unit::Share
+            || metric.coverage() == Coverage::Incident)
             && metric.better() == Better::Lower
-            && metric.name != MetricName::Utilization;
+            && !matches!(metric.name, MetricName::Utilization | MetricName::Recovery);
         if value.value() == 0.0 && value.is_guaranteed {
             return "never".to_owned();
         }
         if value.value() == 0.0 && (is_count_of_events || metric == MetricKey::MAX_STALENESS) {
             return "none seen".to_owned();
         }
+        self.number_text(metric, value)
+    }
 
+    /// Formats a value for a sentence that needs a number, where "never" wouldn't fit.
+    pub(super) fn number_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         value_text(metric, value, self.extra_digits(metric, value))
     }
 
@@ -248,8 +232,8 @@ impl DecidedRun<'_> {
             return self.value_text(metric, high);
         }
         range(
-            &self.value_text(metric, low),
-            &self.value_text(metric, high),
+            &self.number_text(metric, low),
+            &self.number_text(metric, high),
         )
     }
 
@@ -270,7 +254,7 @@ impl DecidedRun<'_> {
     }
 }
 
-fn short(name: &str) -> String {
+pub(super) fn short(name: &str) -> String {
     shorten(&escape(name), MAX_NAME_CHARACTERS)
 }
 

@@ -11,6 +11,7 @@ mod labels;
 pub(crate) mod live_metrics;
 mod markdown;
 mod names;
+mod outages;
 pub(crate) mod sample;
 mod setup;
 mod sheet;
@@ -44,7 +45,7 @@ const MAX_LINES: usize = 3;
 pub struct RunSummary {
     /// The title of the scenario, or else its name.
     pub title: String,
-    /// The verdict, the worst harm, and the main findings, in this order.
+    /// The verdict, downtime and data loss, the worst harm, and the main findings, in this order.
     pub lines: Vec<String>,
     /// The values behind the lines.
     pub tables: Vec<Table>,
@@ -167,7 +168,7 @@ impl RunSummary {
         if sheet.axis == Axis::Cases {
             sheet.merge_sides();
         }
-        let lines = lines(run, &sheet, breakdown.as_ref());
+        let lines = lines(run, sheet, breakdown);
 
         let title = match run.scenario.title.as_str() {
             "" => run.name,
@@ -185,18 +186,34 @@ impl RunSummary {
     }
 }
 
-fn lines(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<String> {
-    let harm = findings::harms(run, sheet).first().copied();
-
+fn lines<'a>(
+    run: &DecidedRun,
+    mut sheet: Sheet<'a>,
+    mut breakdown: Option<Sheet<'a>>,
+) -> Vec<String> {
     let mut lines = verdict::lines(run);
-    if let Some(notice) = run.placement_notice() {
-        lines.insert(lines.len().min(1), notice);
+    let damage = outages::Damage::new(run);
+    let after_verdict = lines.len().min(1);
+    lines.splice(
+        after_verdict..after_verdict,
+        run.placement_notice()
+            .into_iter()
+            .chain(damage.headlines.clone()),
+    );
+    for sheet in [&mut sheet].into_iter().chain(&mut breakdown) {
+        sheet.series.retain(|series| !damage.covers(series));
     }
-    lines.truncate(MAX_LINES - usize::from(harm.is_some()));
-    lines.extend(harm.map(|series| findings::statement(run, sheet, series)));
+
+    let harm = findings::harms(run, &sheet).first().copied();
+    lines.truncate(
+        (MAX_LINES - usize::from(harm.is_some())).max(after_verdict + damage.headlines.len()),
+    );
+    lines.extend(harm.map(|series| findings::statement(run, &sheet, series)));
+    lines.extend(damage.details);
+    lines.truncate(MAX_LINES);
 
     let room = MAX_LINES - lines.len();
-    lines.extend(findings::lines(run, sheet, breakdown, harm, room));
+    lines.extend(findings::lines(run, &sheet, breakdown.as_ref(), harm, room));
     if lines.is_empty() {
         lines.push("No results: no operation started after the warm-up".to_owned());
     }

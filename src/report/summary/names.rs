@@ -9,6 +9,7 @@ use edgelag_experiment::{Candidate, Decision};
 use edgelag_model::case::{Case, Namespace, Population, Stream, SweepAxis};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology::Location;
+use edgelag_model::workload::ArrivalProcess;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
@@ -65,6 +66,7 @@ pub(super) fn mechanism(namespace: &Namespace) -> String {
 pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
     match namespace.policy.kind() {
         _ if namespace.placement.count() == 1 => "single copy",
+        PolicyKind::Quorum(quorum) if quorum.is_sloppy() => "sloppy quorum",
         PolicyKind::Quorum(quorum) => match quorum.sizes() {
             Some(sizes) if sizes.r + sizes.w > sizes.n => "strict quorum",
             Some(_) => "partial quorum",
@@ -100,7 +102,12 @@ pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &Population>
 /// The sum of a rate over all clients, without peaks and flash crowds.
 pub(super) fn regular_rate(case: &Case, rate: fn(&Stream) -> f64) -> f64 {
     let streams = clients(case).flat_map(|population| &population.streams);
-    streams.filter(|stream| stream.is_regular()).map(rate).sum()
+    streams
+        .filter(|stream| {
+            stream.is_regular() && !matches!(stream.process, ArrivalProcess::Pulses { .. })
+        })
+        .map(rate)
+        .sum()
 }
 
 /// The locations that have a replica of any namespace, each once.

@@ -19,7 +19,7 @@ use edgelag_model::replication::{LagStep, PolicyKind, StrongRead};
 use edgelag_model::station::{ServerRole, StationOwner};
 use edgelag_model::topology;
 use edgelag_model::workload::{ArrivalProcess, PopularitySpec};
-use edgelag_scenario::Topic;
+use edgelag_scenario::SystemValue;
 use edgelag_scenario::text::escape;
 
 use super::DecidedRun;
@@ -220,7 +220,7 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
         .zip(nodes.values());
     let names = names.map(|(name, &count)| match count {
         1 => name,
-        _ => format!("{name} ({count} nodes)"),
+        _ => format!("{name} ×{count}"),
     });
     let names = names.sorted().collect_vec();
     let mut phrases = vec![
@@ -231,16 +231,22 @@ fn store(case: &Case, index: NamespaceIx) -> Vec<String> {
     for tier in Tier::ALL {
         phrases.extend(namespace.tier(tier).map(|rules| cache(tier, rules)));
     }
+    phrases.extend((case.starts_cold && namespace.has_caches()).then(|| "cold start".to_owned()));
     phrases.extend(servers(case, index));
     phrases
 }
 
-/// Such as `edge cache (TTL 10 s, purges)`.
+/// Such as `edge cache: TTL 10 s, purges, coalescing`.
 fn cache(tier: Tier, spec: &TierSpec) -> String {
-    let rules = cache_rules(spec);
+    let coalescing = if spec.coalesce {
+        "coalescing"
+    } else {
+        "no coalescing"
+    };
+    let rules = format!("{}, {coalescing}", cache_rules(spec));
     match spec.sub_caches {
-        ..=1 => format!("{} cache ({rules})", tier.name()),
-        count => format!("{count} {} caches per location ({rules})", tier.name()),
+        ..=1 => format!("{} cache: {rules}", tier.name()),
+        count => format!("{count} {} caches per location: {rules}", tier.name()),
     }
 }
 
@@ -360,18 +366,35 @@ pub(super) fn rate(per_second: f64, noun: &str) -> String {
     counted(&number(per_second / scale.size), noun) + scale.suffix
 }
 
-/// The number of keys and, if all readers agree on it, their popularity.
+/// Describes the number of keys and the skew of their reads.
 fn keys(case: &Case) -> String {
     let count = counted(&with_separators(case.declared_keys() as f64), "key");
-    let of_readers = clients(case).filter_map(|it| it.read_keys.as_ref());
-    let popularity = match of_readers.map(|it| it.popularity.spec()).all_equal_value() {
-        Ok(PopularitySpec::Uniform) if case.declared_keys() > 1 => "equally popular".to_owned(),
-        Ok(PopularitySpec::Zipf(exponent)) => format!("Zipf {exponent}"),
-        Ok(PopularitySpec::HotSpot { .. }) => "with a hot spot".to_owned(),
-        Ok(PopularitySpec::Latest { .. }) => "the latest are popular".to_owned(),
-        Ok(PopularitySpec::Uniform) | Err(_) => return count,
-    };
-    format!("{count} ({popularity})")
+    if case.declared_keys() == 1 {
+        return count;
+    }
+
+    let readers =
+        clients(case).filter(|clients| clients.reads_per_second() > 0.0 && clients.trace.is_none());
+    let skews = readers.map(|clients| {
+        match clients
+            .read_keys
+            .as_ref()
+            .map_or(
+                case.namespaces[clients.namespace].catalog.popularity(),
+                |keys| &keys.popularity,
+            )
+            .spec()
+        {
+            PopularitySpec::Uniform => "uniform".to_owned(),
+            PopularitySpec::Zipf(exponent) => format!("Zipf {exponent}"),
+            PopularitySpec::HotSpot { .. } => "hot spot".to_owned(),
+            PopularitySpec::Latest { .. } => "skewed to the latest".to_owned(),
+        }
+    });
+    match skews.unique().join(", ").as_str() {
+        "" => count,
+        skews => format!("{count} ({skews})"),
+    }
 }
 
 /// A line for each client with steps, with as many details as all cases share.
@@ -597,8 +620,10 @@ fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
 }
 
 fn when(case: &Case, timing: &Timing) -> String {
-    let Timing::Fixed(periods) = timing else {
-        return "at random times".to_owned();
+    let periods = match timing {
+        Timing::Fixed(periods) => periods,
+        Timing::Constant => return "throughout".to_owned(),
+        Timing::Random => return "at random times".to_owned(),
     };
     match &periods[..] {
         [] => "after the end".to_owned(),
@@ -639,26 +664,25 @@ fn list_or_count(locations: &[String]) -> String {
 /// What presets and the model assume for lack of data, and what costs leave out.
 fn assumptions(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
-    let values = candidates
+    let mut values = candidates
         .iter()
         .flat_map(|it| &run.scenario.system_values[it.position()]);
-    let topics = values
-        .filter(|it| it.is_assumed())
-        .map(|it| it.topic)
-        .sorted();
-    let topics = topics.map(Topic::label).unique().join(", ");
 
     let mut phrases = Vec::new();
-    if !topics.is_empty() {
+    if values.any(SystemValue::is_assumed) {
+        let presets = candidates
+            .iter()
+            .flat_map(|candidate| run.scenario.presets[candidate.position()].values());
+        let name = presets
+            .map(|preset| preset.name)
+            .all_equal_value()
+            .unwrap_or("NAME");
         phrases.push(format!(
-            "{topics} (not published; see `edgelag list presets`)"
+            "unpublished values: see `edgelag list presets {name}`"
         ));
     }
-
     if run.cases().into_iter().any(has_lag_before_servers) {
-        phrases.push(
-            "a varying lag is a series of stalls, so writes reach the servers in bursts".to_owned(),
-        );
+        phrases.push("lag comes in stalls".to_owned());
     }
 
     let cost = |case: usize| {
@@ -692,10 +716,9 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
     add("costs exclude egress", &|case| {
         !prices(case).all(has_egress)
     });
-    add(
-        "usage is within the plan's allowance, and its fee is excluded",
-        &|case| cost(case) == Some(0.0) && prices(case).any(Price::has_allowance),
-    );
+    add("usage within the plan's allowance, fee excluded", &|case| {
+        cost(case) == Some(0.0) && prices(case).any(Price::has_allowance)
+    });
     phrases
 }
 

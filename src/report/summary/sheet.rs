@@ -8,8 +8,8 @@ use itertools::Itertools;
 use edgelag_base::NamespaceIx;
 use edgelag_experiment::{Assessment, MetricValue, Missing, Status, are_different, has_gap};
 use edgelag_model::case::{
-    Better, Case, LocationFilter, MetricKey, MetricName, MetricSelector, Namespace, OpLabel,
-    Period, Threshold, Unit,
+    Better, Case, Coverage, LocationFilter, MetricKey, MetricName, MetricSelector, Namespace,
+    OpLabel, Period, Phase, Stage, Threshold,
 };
 use edgelag_scenario::text::escape;
 
@@ -19,14 +19,32 @@ use super::{DecidedRun, Extent};
 /// Up to this many namespaces or flows get values of their own. Of more, the worst one counts.
 const MAX_PARTS: usize = 8;
 
-/// The metrics used to assess every fault and peak.
-const OF_INCIDENTS: [MetricKey; 6] = [
+/// What an incident costs in total. Tables lead with these.
+const INCIDENT_TOTALS: [MetricKey; 6] = [
+    MetricKey::DOWNTIME.with_op(OpLabel::READ),
+    MetricKey::DOWNTIME.with_op(OpLabel::WRITE),
+    MetricKey::FAILED_REQUESTS.with_op(OpLabel::READ),
+    MetricKey::FAILED_REQUESTS.with_op(OpLabel::WRITE),
+    MetricKey::LOST_WRITES,
+    MetricKey::RECOVERY,
+];
+
+/// What the phases of a single case are compared by.
+const BY_PHASE: [MetricKey; 7] = [
     MetricKey::READ_ERROR_RATE,
     MetricKey::WRITE_ERROR_RATE,
+    MetricKey::STALE_RATE,
     MetricKey::READ_P99,
     MetricKey::WRITE_P99,
     MetricKey::ORIGIN_REQUESTS,
-    MetricKey::RECOVERY,
+    MetricKey::UTILIZATION,
+];
+
+/// What stays in the table next to thresholds and objectives, as errors do.
+const ESSENTIALS: [MetricKey; 3] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P99,
+    MetricKey::WRITE_P99,
 ];
 
 /// What a fix may cost.
@@ -36,7 +54,7 @@ const TRADE_OFFS: [MetricKey; 7] = [
     MetricKey::READ_P99,
     MetricKey::WRITE_P99,
     MetricKey::ORIGIN_REQUESTS,
-    MetricKey::PEAK_UTILIZATION,
+    MetricKey::UTILIZATION,
     MetricKey::MONTHLY_COST,
 ];
 
@@ -71,6 +89,17 @@ pub(super) enum Axis {
     Phases,
 }
 
+impl Axis {
+    /// Returns the word that introduces a subject's name. Phase names include their own.
+    pub(super) fn preposition(self) -> &'static str {
+        match self {
+            Axis::Cases => "with ",
+            Axis::Namespaces => "in ",
+            Axis::Single | Axis::Phases => "",
+        }
+    }
+}
+
 /// A case, or a namespace or a phase of one.
 #[derive(Default)]
 pub(super) struct Subject {
@@ -103,7 +132,7 @@ pub(super) enum Role<'a> {
 }
 
 pub(super) struct Cell {
-    /// That of the series, narrowed to the subject. A threshold has the period that decided it.
+    /// That of the series, narrowed to the subject.
     pub(super) selection: MetricSelector,
     pub(super) value: Result<MetricValue, Missing>,
     /// Only if it was checked against a threshold.
@@ -141,28 +170,23 @@ impl<'a> Sheet<'a> {
     /// The metrics of the only case that matter most, in this order, each with its worse side.
     pub(super) fn headline(run: &DecidedRun<'a>) -> Sheet<'a> {
         let usual = Sheet::new(run, Extent::Usual);
-        let notable = usual
-            .series
-            .into_iter()
-            .filter(|it| it.role != Role::Default || it.has_harm());
+        let notable = usual.series.into_iter().filter(|it| {
+            it.role != Role::Default
+                || it.has_harm()
+                || it.metric().name == MetricName::LongestOutage
+        });
         let mut metrics = notable.map(|it| (it.selection, it.role)).collect_vec();
 
-        // An error rate of a third can be a total outage for a third of the time.
-        let has_errors = metrics.iter().any(|(it, _)| {
-            matches!(
-                it.metric,
-                MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE
-            )
-        });
-        let outage = (has_errors && run.incidents.are_timed()).then_some(MetricKey::DOWNTIME);
-
+        let has_downtime = metrics
+            .iter()
+            .any(|(selector, _)| selector.metric.name == MetricName::LongestOutage);
         // The latency of the requests that survive an outage would flatter it.
         let is_latency = |it: &MetricKey| it.name == MetricName::Latency;
         let others = HEADLINE
             .into_iter()
-            .filter(|it| outage.is_none() || !is_latency(it));
+            .filter(|it| !has_downtime || !is_latency(it));
 
-        for metric in outage.into_iter().chain(others) {
+        for metric in others {
             if metrics.iter().all(|(it, _)| it.metric != metric) {
                 let sides = by_side(&run.cases(), metric.into());
                 metrics.extend(sides.into_iter().map(|it| (it, Role::Default)));
@@ -193,16 +217,28 @@ impl<'a> Sheet<'a> {
 
         let case = run.candidate(0).case();
         if run.incidents.are_timed() {
-            let of_incidents = OF_INCIDENTS
+            let of_incidents = BY_PHASE
                 .into_iter()
                 .flat_map(|it| split(&[case], it.into()));
             let mut metrics: Vec<_> = metrics
                 .chain(of_incidents.map(|it| (it, Role::Default)))
                 .collect();
-            metrics.retain(|(it, _)| {
-                it.period == Period::Usual && (it.has_phases() || it.metric == MetricKey::RECOVERY)
+            metrics.retain(|(selector, _)| {
+                let has_phases = match selector.metric.coverage() {
+                    Coverage::Phase => true,
+                    Coverage::Incident => {
+                        run.incidents.are_several() && selector.metric != MetricKey::RECOVERY
+                    }
+                    Coverage::Case | Coverage::SteadyCase => false,
+                };
+                has_phases && selector.period == Period::Worst
             });
-            return Some(Sheet::fill(run, Axis::Phases, phases(run, extent), metrics));
+
+            let mut sheet = Sheet::fill(run, Axis::Phases, phases(run), metrics);
+            if extent != Extent::Everything {
+                sheet.drop_unchanged_end_state();
+            }
+            return Some(sheet);
         }
 
         let are_split = self
@@ -248,6 +284,12 @@ impl<'a> Sheet<'a> {
             };
             let is_needed = match role {
                 Role::Objective | Role::Threshold(_) | Role::Shown => true,
+                Role::Default
+                    if series.metric().coverage() == Coverage::Incident
+                        && series.metric() != MetricKey::LOST_WRITES =>
+                {
+                    series.values().any(|value| value.value() > 0.0)
+                }
                 Role::Default => series.values().next().is_some(),
                 Role::Harm => series.has_harm(),
             };
@@ -261,9 +303,43 @@ impl<'a> Sheet<'a> {
         }
     }
 
+    /// Drops the steady state after the incidents, unless it differs from the one before them.
+    fn drop_unchanged_end_state(&mut self) {
+        let position = |stage| {
+            self.subjects
+                .iter()
+                .position(|subject| subject.period == Some(Period::stage(stage)))
+        };
+        let (Some(before), Some(after)) = (position(Stage::Before), position(Stage::After)) else {
+            return;
+        };
+
+        let has_changed =
+            |series: &Series| match (&series.cells[before].value, &series.cells[after].value) {
+                (Ok(before), Ok(after)) => {
+                    series.metric().is_time_average()
+                        && !before.overlaps(after)
+                        && are_different(series.metric(), before, after)
+                }
+                (Err(_), Ok(_)) => true,
+                (_, Err(_)) => false,
+            };
+        if !self.series.iter().any(has_changed) {
+            self.subjects.remove(after);
+            for series in &mut self.series {
+                series.cells.remove(after);
+            }
+        }
+    }
+
     /// Unless all of them are equal, and so the only result.
     fn drop_equal_defaults(&mut self) {
-        let is_telling = |it: &&Series| it.role != Role::Default || it.has_harm() || it.varies();
+        let is_telling = |it: &&Series| {
+            it.role != Role::Default
+                || it.has_harm()
+                || it.varies()
+                || it.metric().coverage() == Coverage::Incident
+        };
         let telling = self.series.iter().filter(is_telling);
         let telling = telling.map(Series::on_either_side).collect_vec();
         if !telling.is_empty() {
@@ -474,14 +550,22 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(MetricSelector, Rol
     let defaults = match extent {
         Extent::Everything => MetricKey::all().collect(),
         Extent::Usual if run.asks_nothing() => defaults(run),
+        Extent::Usual if decision.shown().is_empty() => ESSENTIALS.to_vec(),
         Extent::Usual => Vec::new(),
         Extent::WithTradeOffs => TRADE_OFFS.to_vec(),
     };
     let harms = MetricKey::all().filter(|it| it.harm().is_some() && !defaults.contains(it));
     let harms: Vec<_> = harms.map(|it| (it, Role::Harm)).collect();
 
-    for (metric, role) in harms
+    let totals = if run.incidents.are_timed() && extent == Extent::Usual {
+        INCIDENT_TOTALS.to_vec()
+    } else {
+        Vec::new()
+    };
+    for (metric, role) in totals
         .into_iter()
+        .map(|metric| (metric, Role::Default))
+        .chain(harms)
         .chain(defaults.into_iter().map(|it| (it, Role::Default)))
     {
         // A threshold on the worst namespace covers each of them.
@@ -498,31 +582,7 @@ fn metrics<'a>(run: &DecidedRun<'a>, extent: Extent) -> Vec<(MetricSelector, Rol
         }
     }
 
-    if run.incidents.are_timed() {
-        let are_of_incidents = metrics.iter().filter(|(it, role)| {
-            // A threshold is checked in each phase.
-            it.metric.harm().is_some()
-                && it.is_taken_during_incidents()
-                && !matches!(role, Role::Threshold(_))
-        });
-        let in_calm = are_of_incidents.cartesian_product([Period::Before, Period::After]);
-        let in_calm = in_calm.map(|((it, _), period)| it.clone().in_period(period));
-        let hidden = in_calm
-            .filter(|it| is_harm_beyond_incidents(run, it))
-            .collect_vec();
-        metrics.extend(hidden.into_iter().map(|it| (it, Role::Harm)));
-    }
     metrics
-}
-
-/// Whether any case has a harm at a calm time that is worse than during its faults and peaks.
-fn is_harm_beyond_incidents(run: &DecidedRun, calm: &MetricSelector) -> bool {
-    run.decision.candidates.iter().any(|candidate| {
-        let value =
-            |selection: &MetricSelector| candidate.value(selection).map_or(0.0, |it| it.value());
-        let during = value(&calm.clone().in_period(Period::Usual));
-        value(calm) >= calm.metric.floor() && value(calm) > during
-    })
 }
 
 fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
@@ -536,13 +596,10 @@ fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
 
     // A closed loop sends less when responses are slow, so its throughput is a result.
     let mut closed_loops = run.cases().into_iter().flat_map(Case::closed_loop_clients);
-    if !run.is_single() || closed_loops.next().is_some() {
+    if !(run.is_single() || run.incidents.are_timed()) || closed_loops.next().is_some() {
         metrics.push(MetricKey::THROUGHPUT);
     }
-    if run.incidents.are_timed() {
-        metrics.extend(OF_INCIDENTS);
-    }
-    metrics.into_iter().unique().collect()
+    metrics
 }
 
 /// A selection for each namespace, flow and side, so that none hides the others.
@@ -553,9 +610,10 @@ fn split(cases: &[&Case], selection: MetricSelector) -> Vec<MetricSelector> {
 
 /// The two sides of a partition fare so differently that their mean describes neither.
 fn by_side(cases: &[&Case], selection: MetricSelector) -> Vec<MetricSelector> {
-    let is_share_by_location = selection.metric.unit() == Unit::Share
-        && selection.metric.has_phases_at_locations()
-        && !selection.metric.is_of_sites();
+    let is_share_by_location = matches!(
+        selection.metric.name,
+        MetricName::ErrorRate | MetricName::StaleRate
+    );
     match cases.iter().map(|case| case.sides()).all_equal_value() {
         Ok(Some(sides))
             if is_share_by_location && selection.locations == LocationFilter::Together =>
@@ -622,19 +680,36 @@ fn namespaces(case: &Case) -> Vec<Subject> {
     subjects.collect()
 }
 
-fn phases(run: &DecidedRun, extent: Extent) -> Vec<Subject> {
-    let mut periods = vec![Period::Before];
-    periods.extend(run.incidents.periods(run.candidate(0).case()));
-    periods.push(Period::After);
-    periods.extend((extent == Extent::Everything).then_some(Period::WholeRun));
+fn phases(run: &DecidedRun) -> Vec<Subject> {
+    let results = run.candidate(0).cases.iter();
+    let phases = results
+        .flat_map(|results| results.summary.judged_phases.iter().flatten())
+        .unique();
 
-    let subjects = periods.into_iter().map(|period| Subject {
-        name: run
-            .incidents
-            .when(&period)
-            .unwrap_or_else(|| "whole run".to_owned()),
-        period: Some(period),
-        ..Subject::default()
-    });
-    subjects.collect()
+    // Each incident is followed by its own recovery.
+    let incidents = run.candidate(0).case().timed_incidents();
+    let chronological = |phase: &&Phase| {
+        let incident = incidents
+            .iter()
+            .find(|incident| Some(&incident.name) == phase.incident.as_ref());
+        let group = if phase.stage == Stage::Recovery {
+            Stage::During
+        } else {
+            phase.stage
+        };
+        (
+            group,
+            incident.map(|incident| incident.periods()[0].start),
+            phase.stage,
+        )
+    };
+
+    phases
+        .sorted_by_key(chronological)
+        .map(|phase| Subject {
+            name: run.incidents.when(phase),
+            period: Some(Period::Phase(phase.clone())),
+            ..Subject::default()
+        })
+        .collect()
 }

@@ -3,15 +3,15 @@
 use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_experiment::{Missing, Solution, Status};
-use edgelag_model::case::{MetricKey, MetricName, MetricSelector, Period, Stat};
+use edgelag_experiment::{MetricValue, Missing, Solution, Status, are_different};
+use edgelag_model::case::{MetricKey, MetricName, MetricSelector, Period, Stage, Stat};
 
 use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
 use super::{DecidedRun, Extent};
 use crate::text::format::capitalized;
-use crate::text::numbers::{UNCERTAIN, limit};
+use crate::text::numbers::{UNCERTAIN, amount, limit};
 
 /// Of more cases, a table lists only the best [`ROWS_IF_CUT`].
 const MAX_ROWS: usize = 30;
@@ -67,7 +67,10 @@ pub(super) fn usual(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) 
 
 /// All metrics of all cases.
 pub(super) fn everything(run: &DecidedRun, sheet: &Sheet) -> Vec<Table> {
-    let layout = Layout::new(run, sheet);
+    let layout = Layout {
+        is_verbose: true,
+        ..Layout::new(run, sheet)
+    };
     if sheet.axis == Axis::Cases {
         return vec![layout.by_subject(&(0..sheet.subjects.len()).collect_vec())];
     }
@@ -107,6 +110,13 @@ pub(super) fn legend(tables: &[Table]) -> Vec<String> {
         .any(|it| it.text.starts_with(UNCERTAIN))
     {
         legend.push(format!("{UNCERTAIN} uncertain by more than half"));
+    }
+
+    if rows()
+        .flat_map(|row| &row.cells)
+        .any(|cell| cell.text.contains('→'))
+    {
+        legend.push("before → worst phase".to_owned());
     }
 
     let headings = tables
@@ -182,6 +192,7 @@ struct Layout<'a> {
     sheet: &'a Sheet<'a>,
     /// Whether so many requests fail that latencies are misleading.
     has_errors: bool,
+    is_verbose: bool,
 }
 
 impl<'a> Layout<'a> {
@@ -196,6 +207,7 @@ impl<'a> Layout<'a> {
             run,
             sheet,
             has_errors,
+            is_verbose: false,
         }
     }
 
@@ -206,7 +218,7 @@ impl<'a> Layout<'a> {
             let cell = &series.cells[0];
             let value = cell.value.as_ref().ok();
             let texts = [
-                self.run.cell_text(cell),
+                self.with_bound(self.run.cell_text(cell), cell),
                 value
                     .map(|it| self.run.interval_text(series.metric(), it))
                     .unwrap_or_default(),
@@ -285,7 +297,15 @@ impl<'a> Layout<'a> {
 
         let mut rows = Vec::new();
         for &subject in subjects {
-            let mechanism = if has_mechanisms {
+            let mechanism = if self
+                .run
+                .candidate(all[subject].case)
+                .assessment
+                .is_forbidden()
+                && self.sheet.axis == Axis::Cases
+            {
+                "not allowed"
+            } else if has_mechanisms {
                 &all[subject].mechanism
             } else {
                 ""
@@ -297,7 +317,6 @@ impl<'a> Layout<'a> {
                     .iter()
                     .map(|it| self.cell_of_subject(it, subject)),
             );
-            cells.push(TableCell::plain(self.main_problem(subject)));
 
             rows.push(TableRow {
                 mark: self.mark(subject),
@@ -307,14 +326,24 @@ impl<'a> Layout<'a> {
         }
 
         let mut columns = vec![TableColumn::for_text("")];
-        columns.extend(self.sheet.series.iter().map(|it| self.column(it)));
-        columns.push(TableColumn::for_text("Problem"));
+        let mut shows_worst_phases = false;
+        for series in &self.sheet.series {
+            // The corner says it once for all columns.
+            let mut column = self.column(series);
+            if series.selection.period == Period::Worst {
+                shows_worst_phases |= !std::mem::take(&mut column.period).is_empty();
+            }
+            columns.push(column);
+        }
 
         let mut table = Table::new(columns, rows).without_empty_columns();
         table.has_cases_as_rows = true;
-        if subjects.len() < all.len() && self.run.decision.solutions.is_none() {
-            table.corner = format!("Best {} of {}", subjects.len(), all.len());
-        }
+        let is_cut = subjects.len() < all.len() && self.run.decision.solutions.is_none();
+        let notes = [
+            is_cut.then(|| format!("best {} of {}", subjects.len(), all.len())),
+            shows_worst_phases.then(|| "worst phase".to_owned()),
+        ];
+        table.corner = capitalized(&notes.into_iter().flatten().join(", "));
         table
     }
 
@@ -407,6 +436,7 @@ impl<'a> Layout<'a> {
                 shown.text = self.run.text_without_interval(metric, value);
             }
         }
+        shown.text = self.with_bound(shown.text, cell);
         shown
     }
 
@@ -414,20 +444,58 @@ impl<'a> Layout<'a> {
         let cell = &series.cells[subject];
         let mut shown = self.cell(cell);
 
-        // A threshold can fail at another time than its column stands for.
-        let when = self.run.when(&cell.selection, None);
-        let is_during = matches!(cell.selection.period, Period::During | Period::Incident(_));
-        if cell.status.is_some() && !is_during && when != self.run.when(&series.selection, None) {
-            shown.text += &format!(" {}", when.as_deref().unwrap_or("overall"));
+        if let Ok(value) = &cell.value
+            && let Some(phase) = &value.phase
+        {
+            // Readers assume that the worst phase is the incident itself.
+            if cell.status == Some(Status::Fail) && phase.stage != Stage::During {
+                shown.text += &format!(" {}", self.run.incidents.when(phase));
+            }
+            if let Some(before) = self.latency_before(cell, value, subject) {
+                shown.text = format!("{before} → {}", shown.text);
+            }
         }
 
-        let fails = self.mark(subject) == Some(Mark::Fail);
-        shown.mark = match cell.status {
-            Some(Status::Fail) => Some(Mark::Fail),
-            Some(Status::Inconclusive) if !fails => Some(Mark::Inconclusive),
-            _ => None,
-        };
+        shown.mark = cell
+            .status
+            .filter(|&status| status != Status::Pass)
+            .map(Mark::from);
         shown
+    }
+
+    /// Returns the latency before the incidents, if they clearly raise it. Cases that fare alike in
+    /// an incident can still differ on every other day.
+    fn latency_before(&self, cell: &Cell, worst: &MetricValue, subject: usize) -> Option<String> {
+        let metric = cell.selection.metric;
+        let selector = cell
+            .selection
+            .clone()
+            .in_period(Period::stage(Stage::Before));
+        let before = self
+            .run
+            .candidate(self.sheet.subjects[subject].case)
+            .value(selector)
+            .ok()?;
+        (metric.name == MetricName::Latency && are_different(metric, &before, worst))
+            .then(|| self.run.text_without_interval(metric, &before))
+    }
+
+    /// Appends the bound on a maximum, such as `4.8 s (≤ 15 s)`, where a threshold or `-v` needs
+    /// it.
+    fn with_bound(&self, text: String, cell: &Cell) -> String {
+        match &cell.value {
+            Ok(value)
+                if value.is_at_least
+                    && !value.is_unbounded()
+                    && (self.is_verbose || cell.status.is_some()) =>
+            {
+                format!(
+                    "{text} (≤ {})",
+                    amount(cell.selection.metric, value.range().1)
+                )
+            }
+            _ => text,
+        }
     }
 
     fn mark(&self, subject: usize) -> Option<Mark> {
@@ -444,36 +512,5 @@ impl<'a> Layout<'a> {
         } else {
             Some(assessment.status().into())
         }
-    }
-
-    /// Why a subject is ruled out, or else the cause of a failed threshold or of its worst harm.
-    fn main_problem(&self, subject: usize) -> String {
-        let case = self.sheet.subjects[subject].case;
-        let candidate = self.run.candidate(case);
-        if candidate.assessment.is_forbidden() {
-            return "not allowed".to_owned();
-        }
-        if candidate.assessment.overloaded.is_some() {
-            return "overload".to_owned();
-        }
-        if candidate.unknown_queue().is_some() {
-            return "needs sample=off".to_owned();
-        }
-
-        let gravity = |cell: &Cell| match cell.status {
-            Some(Status::Fail) => Some(f64::INFINITY),
-            _ => cell.harm(),
-        };
-        let cells = self.sheet.series.iter().rev().map(|it| &it.cells[subject]);
-        let problems = cells.filter_map(|it| {
-            let gravity = gravity(it)?;
-            let cause = self.run.cause(case, &it.selection)?;
-            Some((
-                gravity,
-                format!("{} ({cause})", it.selection.metric.label()),
-            ))
-        });
-        let gravest = problems.max_by(|(a, _), (b, _)| a.total_cmp(b));
-        gravest.map(|(_, problem)| problem).unwrap_or_default()
     }
 }

@@ -11,7 +11,7 @@ use super::DecidedRun;
 use super::names::{series_name, setting_name, with_space_before_unit};
 use super::text::list;
 use crate::text::format::capitalized;
-use crate::text::numbers::{amount_with, limit, range};
+use crate::text::numbers::{amount_with, limit, percent, range};
 
 /// Of more solutions, only the table has the worst ones.
 const MAX_SOLUTIONS: usize = 6;
@@ -162,6 +162,13 @@ fn of_objective(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         let by_status = status(a).cmp(&status(b));
         by_status.then(used(run, a).total_cmp(&used(run, b)))
     });
+    // An overloaded case has no value to rank it by, but it marks the limit.
+    let rival = rival.or_else(|| {
+        let mut failed = decision.with_status(Status::Fail).into_iter();
+        failed.find(|&case| {
+            run.candidate(case).assessment.is_ruled_out() && decision.cost(case).is_none()
+        })
+    });
     lines.extend(rival.map(|case| rejection(run, &run.names.name(case), case)));
     lines
 }
@@ -264,7 +271,7 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
             (None, _) => "inconclusive".to_owned(),
         };
         parts.push(format!(
-            "{value} ({})",
+            "{value} with {}",
             series_name(run.scenario, &solution.series)
         ));
     }
@@ -354,8 +361,16 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
     if let Some(limit) = candidate.assessment.exceeded_limits.first() {
         return Some(format!("the system does not allow {}", escape(&limit.text)));
     }
-    if let Some(servers) = &candidate.assessment.overloaded {
-        return Some(format!("overload, {} can't keep up", escape(servers)));
+    if let Some(overload) = &candidate.assessment.overloaded {
+        let outlook = match overload.demand {
+            _ if overload.follows_incident => "never catch up after the incident".to_owned(),
+            Some(demand) => format!("can't keep up ({} of capacity)", percent(demand)),
+            None => "can't keep up".to_owned(),
+        };
+        return Some(format!(
+            "overload, {} {outlook}",
+            escape(&overload.resource)
+        ));
     }
 
     let queue = candidate.unknown_queue()?;
@@ -390,7 +405,8 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         (Some((_, high)), Status::Inconclusive) if metric.is_maximum() && high.is_finite() => {
             format!("up to {} possible; ", precisely(high))
         }
-        _ if metric.is_maximum() || value.is_at_least => String::new(),
+        _ if value.is_guaranteed => "guaranteed; ".to_owned(),
+        _ if metric.is_maximum() || value.is_at_least || value.is_unbounded() => String::new(),
         (Some((low, high)), Status::Inconclusive) => {
             format!("95% CI {}; ", range(&precisely(low), &precisely(high)))
         }
@@ -408,7 +424,10 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
             Some("; no run can prove a maximum, so limit a percentile".to_owned())
         }
         (_, Some(Doubt::NotGuaranteed)) => {
-            Some("; nothing rules it out, so allow a small share".to_owned())
+            Some("; nothing rules it out, so set a limit above zero".to_owned())
+        }
+        (_, Some(_)) if value.is_unbounded() => {
+            Some("; it outlasts the trial, so set a longer `duration`".to_owned())
         }
         (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
             Some(effort) => format!("; try --effort {}", 4.0 * effort),
@@ -416,7 +435,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         }),
         (_, None) => None,
     };
-    let text = run.value_text(metric, value);
+    let text = run.number_text(metric, value);
     format!(
         "{title} {text} ({bounds}{must}){}",
         remark.unwrap_or_default()
@@ -426,6 +445,7 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
 fn why_missing(missing: Missing, metric: MetricKey) -> &'static str {
     match missing {
         Missing::NotSimulated => "the scenario does not simulate it",
+        Missing::Overloaded => "a queue grows without bound",
         Missing::NoPrice => "no price is known",
         Missing::NoResponses if metric.is_of_flows() => "every flow failed",
         Missing::NoResponses => "every request failed",
@@ -435,9 +455,7 @@ fn why_missing(missing: Missing, metric: MetricKey) -> &'static str {
             Lack::Changes => "nothing that the flows read changes after the warm-up",
             Lack::Provocation => "nothing in the scenario puts it to the test",
             Lack::Incident => "no such operation was measured during a fault or peak",
-            Lack::Phases => {
-                "it has no value during faults and peaks; add {during=*} for the whole run"
-            }
+            Lack::SteadyState => "incidents take up the whole trial",
             Lack::Queue => "it depends on a queue that the sample can't reproduce",
         },
     }

@@ -65,19 +65,13 @@ pub fn format_estimate(estimate: &Estimate, unit: Unit) -> String {
     }
 }
 
-/// A metric value, marked if it is only a lower bound. If rare operations leave a time
-/// open between two bounds, it has both, such as `4.8 s (≤ 15 s)`.
+/// Formats a metric value, marked if it's only a lower bound.
 pub fn value_text(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
     let text = amount_with(metric, value.value(), extra_digits);
-    if !value.is_at_least || value.value().is_infinite() {
-        return text;
-    }
-
-    let (_, highest) = value.range();
-    if highest.is_infinite() {
+    if value.is_at_least && value.is_unbounded() && value.value().is_finite() {
         return format!("{AT_LEAST}{text}");
     }
-    format!("{text} (≤ {})", amount_with(metric, highest, extra_digits))
+    text
 }
 
 /// Stands for a value that exists, but is not known.
@@ -90,6 +84,7 @@ pub(crate) fn missing_text(missing: Missing) -> &'static str {
         Missing::NoPrice => UNKNOWN,
         Missing::Untested(_) => "untested",
         Missing::NoResponses => "all failed",
+        Missing::Overloaded => "overloaded",
     }
 }
 
@@ -101,6 +96,7 @@ pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
         && value.value() > metric.floor()
         && low < value.value() / 2.0;
     !value.is_at_least
+        && value.value().is_finite()
         && !metric.is_maximum()
         && (may_be_far_lower || has_wide_interval(metric, &value.estimate))
 }

@@ -5,8 +5,8 @@ use indexmap::IndexMap;
 
 use edgelag_base::{LocationIx, NamespaceIx, Probability};
 use edgelag_model::case::{
-    Case, EACH_LOCATION, Flow, FlowFailure, LocationFilter, MetricDefinition, MetricKey,
-    MetricName, MetricSelector, OpLabel, Population, Prerequisite, RowSelection, Stat, Stream,
+    Case, Coverage, Flow, FlowFailure, MetricDefinition, MetricKey, MetricName, MetricSelector,
+    OpLabel, Population, Prerequisite, Stat, Stream,
 };
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
@@ -65,11 +65,17 @@ pub fn why_no_value(case: &Case, selection: &MetricSelector) -> Option<String> {
         return why_no_flow_value(case, selection);
     }
 
-    let location = match &selection.locations {
-        LocationFilter::Together => None,
-        LocationFilter::Each | LocationFilter::Side(_) => Some(EACH_LOCATION.to_owned()),
-        LocationFilter::One(code) => Some(code.clone()),
-    };
+    match (selection.metric.coverage(), case.has_incidents()) {
+        (Coverage::Incident, false) => {
+            return Some("the scenario has no scheduled fault, peak, or cold start".to_owned());
+        }
+        (Coverage::SteadyCase, true) => {
+            return Some(
+                "it describes a steady state, but the scenario has an incident".to_owned(),
+            );
+        }
+        _ => {}
+    }
 
     if selection.metric == MetricKey::MONTHLY_COST
         && selection.namespace.is_none()
@@ -83,12 +89,9 @@ pub fn why_no_value(case: &Case, selection: &MetricSelector) -> Option<String> {
 
     let mut first_reason = None;
     for measure in selection.metric.row_keys() {
-        let rows = RowSelection {
-            metric: measure.definition(),
-            namespace: selection.namespace.clone(),
-            location: location.clone(),
-            op: Some(measure.op),
-            stat: measure.stat,
+        let rows = MetricSelector {
+            metric: measure,
+            ..selection.clone()
         };
         // If this measure has rows, there is no reason, and `?` returns `None`.
         let reason = why_no_rows(case, &rows)?;
@@ -154,9 +157,9 @@ fn why_no_flow_value(case: &Case, selection: &MetricSelector) -> Option<String> 
 }
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.
-fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
+fn why_no_rows(case: &Case, rows: &MetricSelector) -> Option<String> {
     if matches!(
-        rows.metric.requires,
+        rows.metric.definition().requires,
         Prerequisite::Servers | Prerequisite::ServersOrLink
     ) {
         return why_no_site_rows(case, rows);
@@ -180,15 +183,15 @@ fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     first_reason
 }
 
-fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> bool {
+fn selects_location(case: &Case, rows: &MetricSelector, location: LocationIx) -> bool {
     rows.single_location()
         .is_none_or(|selected| case.locations[location].is_within(selected, &case.locations))
 }
 
 /// The reason why a metric of servers or links has no rows; `None` if a selected location has the
 /// servers or the link that the metric measures.
-fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
-    let metric = rows.metric.id;
+fn why_no_site_rows(case: &Case, rows: &MetricSelector) -> Option<String> {
+    let metric = rows.metric.name;
     let is_selected = |station: &&StationSpec| {
         let has_namespace = rows.namespace.as_deref().is_none_or(|name| {
             let mut served = case.namespace_indices().filter(|&it| station.serves(it));
@@ -199,7 +202,7 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let mut stations = case.stations.iter().filter(is_selected);
 
     let (is_present, feature) = match metric {
-        _ if rows.metric.requires == Prerequisite::ServersOrLink => {
+        _ if rows.metric.definition().requires == Prerequisite::ServersOrLink => {
             let mut locations = case.locations_with_egress().into_iter();
             (
                 locations.any(|at| selects_location(case, rows, at)),
@@ -225,15 +228,15 @@ fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
 
 /// The reason why a namespace has no rows for the metric; `None` if the namespace has the feature
 /// that the metric measures.
-fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
+fn why_no_feature(case: &Case, rows: &MetricSelector, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
-    if let Some(missing) = missing_feature(case, index, rows.metric.requires) {
+    if let Some(missing) = missing_feature(case, index, rows.metric.definition().requires) {
         return Some(format!("`{name}` has {missing}"));
     }
 
-    if rows.metric.id == MetricName::Staleness
-        && rows.stat != Stat::Max
+    if rows.metric.name == MetricName::Staleness
+        && rows.metric.stat != Stat::Max
         && namespace.visibility.followed_share == Probability::ZERO
     {
         return Some(format!(
@@ -241,9 +244,15 @@ fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
         ));
     }
 
+    if let OpLabel::Tier(tier) = rows.metric.op
+        && namespace.tier(tier).is_none()
+    {
+        return Some(format!("`{name}` has no {} cache", tier.name()));
+    }
+
     // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
-    if rows.metric.id == MetricName::Cost
-        && let Some(OpLabel::Cost(item)) = rows.op
+    if rows.metric.name == MetricName::Cost
+        && let OpLabel::Cost(item) = rows.metric.op
         && let Some(price) = &namespace.price
         && !price.parts.iter().any(|(priced, _)| *priced == item)
     {
@@ -260,21 +269,11 @@ fn missing_feature(
     required: Prerequisite,
 ) -> Option<&'static str> {
     let namespace = &case.namespaces[index];
-    let local = namespace.local.as_ref();
     let edge = namespace.edge.as_ref();
-    let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
 
     let (is_present, missing) = match required {
         Prerequisite::Price => (namespace.price.is_some(), "no price"),
-        Prerequisite::Faults => (namespace.has_faults, "no faults"),
-        Prerequisite::Incidents => (!case.incidents().is_empty(), "no faults or peaks"),
-
         Prerequisite::Caches => (namespace.has_caches(), "no caches"),
-        Prerequisite::EdgeBehindLocal => (
-            local.is_some() && edge.is_some(),
-            "no edge caches behind local caches",
-        ),
-        Prerequisite::UpperTier => (upper.is_some(), "no upper cache tier"),
         Prerequisite::Polling => (namespace.polls(), "nothing that polls"),
         Prerequisite::EdgePurges => (
             edge.is_some_and(|edge| edge.purge.is_some()),
@@ -307,8 +306,9 @@ fn missing_feature(
             "no faults that destroy disks or replace a leader",
         ),
 
-        // Clients, sites and flows are checked separately.
+        // Incidents, clients, sites and flows are checked separately.
         Prerequisite::Nothing
+        | Prerequisite::Incidents
         | Prerequisite::Sessions
         | Prerequisite::Servers
         | Prerequisite::ServersOrLink
@@ -322,8 +322,8 @@ fn missing_feature(
 
 /// The reason why a metric of client operations has no rows; `None` if clients perform these
 /// operations at a selected location, or if the metric is of another kind.
-fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
-    if !counts_client_operations(rows.metric) {
+fn why_no_clients(case: &Case, rows: &MetricSelector, index: NamespaceIx) -> Option<String> {
+    if !counts_client_operations(rows.metric.definition()) {
         return None;
     }
     let name = &case.namespaces[index].name;
@@ -349,7 +349,7 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
     let has_sessions = local_clients
         .iter()
         .any(|clients| clients.sessions.is_some());
-    if is_session_guarantee(rows.metric) && !has_sessions {
+    if is_session_guarantee(rows.metric.definition()) && !has_sessions {
         return Some(format!(
             "`{name}` has no clients with sessions{at_location}"
         ));
@@ -357,7 +357,7 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
 
     let operations = counted_operations(rows);
     let spans_keys = matches!(
-        rows.metric.id,
+        rows.metric.name,
         MetricName::MonotonicWritesViolations | MetricName::WritesFollowReadsViolations
     );
     if spans_keys && case.sample.is_some() && !operations.contains(&OpLabel::WRITE) {
@@ -386,7 +386,7 @@ fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Optio
 
 fn selected_streams<'c>(
     case: &Case,
-    rows: &RowSelection,
+    rows: &MetricSelector,
     clients: &'c Population,
 ) -> impl Iterator<Item = &'c Stream> {
     clients
@@ -414,17 +414,11 @@ fn is_session_guarantee(metric: &MetricDefinition) -> bool {
 
 /// The kinds of operations that count in these rows. An update consists of a read and a write, so
 /// it counts in metrics that have no rows for updates.
-fn counted_operations(rows: &RowSelection) -> &[OpLabel] {
-    let metric = rows.metric;
-    match &rows.op {
-        Some(OpLabel::READ) if metric.ops.len() == 1 || is_session_guarantee(metric) => {
-            &[OpLabel::READ, OpLabel::UPDATE]
-        }
-        Some(OpLabel::WRITE) if is_session_guarantee(metric) => {
-            &[OpLabel::WRITE, OpLabel::UPDATE, OpLabel::DELETE]
-        }
-        Some(op) => std::slice::from_ref(op),
-        None if metric.ops == [OpLabel::READ] => &[OpLabel::READ, OpLabel::UPDATE],
-        None => metric.ops,
+fn counted_operations(rows: &MetricSelector) -> &[OpLabel] {
+    let has_update_rows = rows.metric.definition().ops.contains(&OpLabel::UPDATE);
+    match rows.metric.op {
+        OpLabel::READ | OpLabel::Tier(_) if !has_update_rows => &[OpLabel::READ, OpLabel::UPDATE],
+        OpLabel::WRITE if !has_update_rows => &[OpLabel::WRITE, OpLabel::UPDATE, OpLabel::DELETE],
+        _ => std::slice::from_ref(&rows.metric.op),
     }
 }

@@ -1,5 +1,5 @@
-//! Loads a scenario: merges its systems, parent files, variants, sweep and flags, each of which is a
-//! `Patch`, and resolves its cases.
+//! Loads a scenario: merges its systems, parent files, variants, sweep and flags, each of which is
+//! a `Patch`, and resolves its cases.
 
 mod any_of;
 mod cases;

@@ -536,7 +536,11 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<Schedule, D
     let from = Time::ZERO + start;
     Ok(Schedule::At {
         from,
-        until: from + length,
+        until: if length == Duration::MAX {
+            Time::NEVER
+        } else {
+            from + length
+        },
     })
 }
 

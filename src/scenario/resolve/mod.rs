@@ -344,6 +344,7 @@ impl<'f> CaseDraft<'f> {
             seed: file.seed,
             rounds: Rounds::fixed(1),
             queues_begin: Time::MIN,
+            starts_cold: false,
             warmup: file.warmup_time(),
             duration: file.end_time(),
             locations: self.locations.used().to_vec(),

@@ -162,8 +162,10 @@ impl CacheHandler<'_, '_> {
 
         let at = cache.host(self.tiers.spec);
         if cache.tier != Tier::Local && self.context.trial.case.measures(self.context.now()) {
-            let tally = self.meter.tally.bounded_cache(cache.tier as usize, at);
-            tally.evictions += self.context.weight_now(cache.namespace, key);
+            let weight = self.context.weight_now(cache.namespace, key);
+            self.meter.tally.record(self.context.now(), |tally| {
+                tally.bounded_cache(cache.tier as usize, at).evictions += weight;
+            });
         }
         self.context
             .note(cache.namespace, key, || StepKind::Evicted {
@@ -201,8 +203,8 @@ impl Caches<'_> {
         self.shared.bounded.is_some()
     }
 
-    /// Loads what lookups of these keys will need into the CPU cache, which bounded caches rarely fit
-    /// into. The loop is short, so that the loads overlap.
+    /// Loads what lookups of these keys will need into the CPU cache, which bounded caches rarely
+    /// fit into. The loop is short, so that the loads overlap.
     pub(crate) fn prefetch(&mut self, id: CacheId, keys: impl Iterator<Item = KeyId>) {
         let tiers = &self.tiers[id.namespace];
         if let Some(all) = &mut self.shared.bounded
@@ -217,8 +219,8 @@ impl Caches<'_> {
         }
     }
 
-    /// Counts the entries that the caches can still serve, and removes the caches. Called at the end
-    /// of a trial, or after the reads of a group of locations.
+    /// Counts the entries that the caches can still serve, and removes the caches. Called at the
+    /// end of a trial, or after the reads of a group of locations.
     pub(crate) fn count_contents(&mut self, trial: &Trial, meters: &mut [Meter]) {
         let Some(bounded_caches) = self.shared.bounded.take() else {
             return;
@@ -256,7 +258,7 @@ impl Caches<'_> {
         // The contents belong to one instant, so time has no weight.
         let weight = trial.key_weight(id.namespace, key);
         let host = id.host(&trial.case.namespaces[id.namespace]);
-        let tally = meter.tally.bounded_cache(id.tier as usize, host);
+        let tally = meter.tally.total.bounded_cache(id.tier as usize, host);
         tally.entries += weight;
         tally.bytes += weighted(trial.sizes[id.namespace].get(key).as_u64(), weight);
     }

@@ -1,7 +1,7 @@
 //! The end of a fetch: its cache stores the result and passes it to the waiting requests.
 //!
-//! They share the result if the cache can serve it. If not, as with a TTL of zero, each of them needs
-//! a fetch of its own, and the cache sends these one after another.
+//! They share the result if the cache can serve it. If not, as with a TTL of zero, each of them
+//! needs a fetch of its own, and the cache sends these one after another.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{Action, Change, Demand, Fill, Input, Snapshot, Tier};
@@ -176,7 +176,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Passes a result that cannot be shared to the earliest request. The next one gets a new fetch.
+    /// Passes a result that cannot be shared to the earliest request. The next one gets a new
+    /// fetch.
     fn pass_to_first(&mut self, mut fetch: Fetch, snapshot: Snapshot) {
         let mut queued = std::mem::take(&mut fetch.queued);
         queued.extend(&fetch.joined);
@@ -230,7 +231,10 @@ impl CacheHandler<'_, '_> {
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let Fetch { cache, lookup, .. } = fetch;
         if cache.tier == Tier::Local && fetch.cause == FetchCause::Refresh && lookup.is_measured {
-            self.meter.tally.local_fetches += self.context.weight_now(cache.namespace, lookup.key);
+            let weight = self.context.weight_now(cache.namespace, lookup.key);
+            self.meter
+                .tally
+                .record(self.context.now(), |tally| tally.local_fetches += weight);
         }
     }
 

@@ -168,7 +168,9 @@ impl CacheHandler<'_, '_> {
             let caches = self.tiers.purged[position];
             for message in PurgeMessage::all(self.context.trial, self.group, caches, write) {
                 if is_measured && message.tier() == Tier::Edge {
-                    self.meter.tally.edge_purges += weight;
+                    self.meter
+                        .tally
+                        .record(write.at, |tally| tally.edge_purges += weight);
                 }
 
                 // Only faults and traces depend on the time at which a message is handled.

@@ -270,15 +270,23 @@ impl CacheHandler<'_, '_> {
         };
 
         let weight = self.context.weight_now(cache.namespace, key);
-        let tally = self.meter.tally.location(cache.location);
+        let now = self.context.now();
         if cache.tier == Tier::Upper {
-            tally.upper.count(outcome, weight);
+            self.meter.tally.record(now, |tally| {
+                tally.location(cache.location).upper.count(outcome, weight);
+            });
         } else {
-            tally.later_edge.count(outcome, weight);
+            self.meter.tally.record(now, |tally| {
+                tally
+                    .location(cache.location)
+                    .later_edge
+                    .count(outcome, weight);
+            });
             self.meter.count_bounded_edge_lookup(
                 cache.location,
                 key,
                 outcome == TierOutcome::Hit,
+                now,
                 weight,
             );
         }

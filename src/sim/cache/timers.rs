@@ -37,7 +37,8 @@ impl CacheHandler<'_, '_> {
 
         let is_measured = trial.case.measures(now);
         if is_measured {
-            self.meter.tally.polls += u128::from(trial.weight(cache.namespace, key, now));
+            let weight = u128::from(trial.weight(cache.namespace, key, now));
+            self.meter.tally.record(now, |tally| tally.polls += weight);
         }
 
         let poll_stream = trial

@@ -401,17 +401,21 @@ impl ClientHandler<'_, '_> {
         }
 
         if is_measured {
-            let tally = &mut self.clients.flows.tallies[ended.flow];
-            tally.fallbacks += u64::from(ended.has_fallen_back) * ended.weight;
-            if let Some(cause) = failed {
-                tally.count_failed(ended.entered_at, ended.step(), cause, ended.weight);
-            } else {
-                let time = self.context.now().since(ended.began);
-                tally.count_success(ended.entered_at, time, ended.retries, ended.weight);
-            }
-            if let Some(times) = &self.context.trial.phase_times {
-                tally.count_in_phases(times, ended.began, failed, ended.weight);
-            }
+            // A flow that is in progress when an incident starts is exposed to that incident.
+            let now = self.context.now();
+            let interruption = self.context.trial.grid.interruption(ended.began..now);
+            self.clients.flows.tallies[ended.flow].record(
+                interruption.unwrap_or(ended.began),
+                |tally| {
+                    tally.fallbacks += u64::from(ended.has_fallen_back) * ended.weight;
+                    if let Some(cause) = failed {
+                        tally.count_failed(ended.entered_at, ended.step(), cause, ended.weight);
+                    } else {
+                        let time = now.since(ended.began);
+                        tally.count_success(ended.entered_at, time, ended.retries, ended.weight);
+                    }
+                },
+            );
         }
 
         if let Some(client) = ended.closed_loop {

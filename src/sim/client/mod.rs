@@ -15,8 +15,10 @@ mod retries;
 pub(crate) mod selection;
 mod timeouts_and_hedges;
 
+use std::sync::Arc;
+
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::Case;
+use edgelag_model::case::{Case, TimeGrid};
 
 use crate::cache::Caches;
 use crate::client::arrivals::ArrivalQueue;
@@ -62,14 +64,14 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    pub(crate) fn new(case: &Case, arrivals: ArrivalQueue) -> Clients {
+    pub(crate) fn new(case: &Case, grid: &Arc<TimeGrid>, arrivals: ArrivalQueue) -> Clients {
         Clients {
             arrivals,
             hot_reads: HotReads::default(),
             drawn_writes: Vec::new(),
             ops: IdSlab::default(),
             responses: IdSlab::default(),
-            flows: Flows::new(case),
+            flows: Flows::new(case, grid),
             recorder: Recorder::for_sessions(case),
             requests: RequestRecords::default(),
             closed_loops: ClosedLoops::default(),
@@ -174,7 +176,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Records the commit of a write. Returns its record, unless it has none or was already complete.
+    /// Records the commit of a write. Returns its record, unless it has none or was already
+    /// complete.
     pub(crate) fn record_commit(&mut self, commit: &Commit) -> Option<Record> {
         self.clients
             .recorder

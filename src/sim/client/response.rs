@@ -333,7 +333,12 @@ impl ClientHandler<'_, '_> {
         let meter = &mut self.meters[operation.namespace];
         meter.tally.count_write(write, now);
         if write.measured {
-            meter.count_written_value(operation.key, write.kind == OpKind::Delete, write.weight);
+            meter.count_written_value(
+                operation.key,
+                write.kind == OpKind::Delete,
+                write.invoked,
+                write.weight,
+            );
         }
 
         self.take_over_position(response);
@@ -366,8 +371,10 @@ impl ClientHandler<'_, '_> {
         self.count_end(response);
 
         let failed = self.ended(operation);
+        let is_cached_read =
+            operation.phase == Phase::Reading && self.groups[operation.namespace].spec.has_caches();
         let tally = &mut self.meters[operation.namespace].tally;
-        tally.count_failure(failed, failure, now);
+        tally.count_failure(failed, failure, is_cached_read, now);
         if let Some(recorder) = &mut self.clients.recorder
             && let Some(history) = self.clients.requests.history(operation)
         {
@@ -380,7 +387,7 @@ impl ClientHandler<'_, '_> {
     }
 
     /// An operation as the tallies count it when it ends.
-    fn ended(&self, operation: &Operation) -> EndedOperation {
+    pub(super) fn ended(&self, operation: &Operation) -> EndedOperation {
         EndedOperation {
             location: operation.location,
             kind: operation.client.kind,

@@ -39,9 +39,9 @@ impl ClientHandler<'_, '_> {
 
         let kind = failed.client.kind;
         if failed.client.measured {
-            let weight = self.operations().weight(failed);
+            let request = self.ended(failed);
             let tally = &mut self.meters[failed.namespace].tally;
-            tally.count_retry(failed.location, kind, weight);
+            tally.count_retry(request, self.context.now());
         }
 
         let rng_stream = Purpose::Retry.of(failed.rng_stream);

@@ -259,7 +259,12 @@ impl ClientHandler<'_, '_> {
         if original.client.measured {
             let weight = self.operations().weight(&original);
             let tally = &mut self.meters[original.namespace].tally;
-            tally.count_hedge(original.location, original.client.kind, weight);
+            tally.count_hedge(
+                original.location,
+                original.client.kind,
+                self.context.now(),
+                weight,
+            );
         }
         self.context
             .note(original.namespace, original.key, || StepKind::Hedged {

@@ -1,12 +1,14 @@
 //! How the flows of one client ended.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::case::{ByStage, Case, Flow, FlowFailure, PhaseTimes, Stage};
+use edgelag_base::{Duration, LocationIx};
+use edgelag_model::case::{Case, Flow, FlowFailure, TimeGrid};
 use edgelag_stats::{Histogram, Resolution};
 
-use super::{Merge, merge_fields};
+use super::{Merge, Segmentable, Segmented, merge_fields};
 
 /// The measured flows of one client: those that began after the warm-up. Each is followed to its
 /// end.
@@ -24,8 +26,6 @@ pub struct FlowTally {
     pub retries: Vec<u64>,
     /// The number of flows in which a read went to its fallback.
     pub fallbacks: u64,
-    /// By the phase in which they began, for each group of incidents; empty until one is counted.
-    phases: Vec<ByStage<FlowOutcomes>>,
 }
 
 merge_fields!(FlowTally {
@@ -33,8 +33,7 @@ merge_fields!(FlowTally {
     steps,
     time,
     retries,
-    fallbacks,
-    phases
+    fallbacks
 });
 
 /// How some flows ended.
@@ -71,8 +70,10 @@ merge_fields!(StepTally { failed });
 
 impl FlowTally {
     /// An empty tally for each flow of a case.
-    pub fn per_flow(case: &Case) -> Vec<FlowTally> {
-        let tally_of = |flow: &Flow| FlowTally::new(case.locations.len(), flow.steps.len());
+    pub fn per_flow(case: &Case, grid: &Arc<TimeGrid>) -> Vec<Segmented<FlowTally>> {
+        let tally_of = |flow: &Flow| {
+            Segmented::new(FlowTally::new(case.locations.len(), flow.steps.len()), grid)
+        };
         case.flows.iter().map(tally_of).collect()
     }
 
@@ -84,7 +85,6 @@ impl FlowTally {
             time: Histogram::new(Resolution::Fine),
             retries: Vec::new(),
             fallbacks: 0,
-            phases: Vec::new(),
         }
     }
 
@@ -121,32 +121,6 @@ impl FlowTally {
         self.steps[step].failed[cause as usize] += weight;
     }
 
-    /// Counts a flow in the phases in which it began. `failed` is `None` if it succeeded.
-    pub(crate) fn count_in_phases(
-        &mut self,
-        times: &PhaseTimes,
-        began: Time,
-        failed: Option<FlowFailure>,
-        weight: u64,
-    ) {
-        self.phases.resize(times.groups().len(), ByStage::default());
-
-        let began = began.min(times.last_instant());
-        for (stages, active) in self.phases.iter_mut().zip(times.groups()) {
-            let outcomes = &mut stages[active.stage_at(began) as usize];
-            match failed {
-                Some(cause) => outcomes.failed[cause as usize] += weight,
-                None => outcomes.succeeded += weight,
-            }
-        }
-    }
-
-    /// The outcomes of the flows that began in a stage of the group of incidents at this position.
-    pub fn in_phase(&self, group: usize, stage: Stage) -> FlowOutcomes {
-        let stages = self.phases.get(group);
-        stages.map_or_else(FlowOutcomes::default, |stages| stages[stage as usize])
-    }
-
     /// The outcomes at all locations together.
     pub fn outcomes(&self) -> FlowOutcomes {
         let mut all = FlowOutcomes::default();
@@ -161,5 +135,11 @@ impl FlowTally {
         self.locations.len() == other.locations.len()
             && self.steps.len() == other.steps.len()
             && self.time.is_valid_for(Resolution::Fine)
+    }
+}
+
+impl Segmentable for FlowTally {
+    fn blank(&self) -> FlowTally {
+        FlowTally::new(self.locations.len(), self.steps.len())
     }
 }

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Duration, Failure, LocationIx, Time, array};
-use edgelag_model::case::SLICES;
+use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
@@ -23,6 +22,8 @@ pub struct LocationTally {
     ops: [OpTally; OpKind::ALL.len()],
     /// Requests to the first tier: the local caches, or else the edge caches.
     pub first: TierTally,
+    /// How many of those requests any tier served.
+    pub cache_hits: u64,
     /// Requests of local caches to the edge caches.
     pub later_edge: TierTally,
     /// Requests to the upper cache.
@@ -53,9 +54,8 @@ pub struct LocationTally {
     /// How long this location could return an older value after each followed write. In the totals:
     /// how long any location could.
     pub stale_times: StaleTimes,
-    /// Reads over time, including the warm-up.
-    #[serde(with = "array")]
-    pub timeline: [LocationSlice; SLICES],
+    /// Reads by slice, including the warm-up. Empty in a segment.
+    pub timeline: Vec<LocationSlice>,
 }
 
 impl Default for LocationTally {
@@ -71,6 +71,7 @@ impl LocationTally {
             ops: std::array::from_fn(|_| OpTally::new(resolution)),
             later_edge: TierTally::default(),
             first: TierTally::default(),
+            cache_hits: 0,
             upper: TierTally::default(),
             updates: UpdateTally::default(),
             origin_requests: 0,
@@ -84,7 +85,7 @@ impl LocationTally {
             by_age: AgeBins::default(),
             probes: Vec::new(),
             stale_times: StaleTimes::default(),
-            timeline: [LocationSlice::default(); SLICES],
+            timeline: Vec::new(),
         }
     }
 
@@ -131,6 +132,7 @@ impl LocationTally {
 
         if let Some(outcome) = read.first_outcome() {
             self.first.count(outcome, read.weight);
+            self.cache_hits += u64::from(read.is_from_cache) * read.weight;
         }
 
         // Ages and causes describe only what clients see, so they leave out the gets of updates.
@@ -199,6 +201,7 @@ impl LocationTally {
         let LocationTally {
             ops,
             first,
+            cache_hits,
             later_edge,
             upper,
             updates,
@@ -233,6 +236,7 @@ impl LocationTally {
 
         self.later_edge.merge(later_edge);
         self.first.merge(first);
+        self.cache_hits += cache_hits;
         self.upper.merge(upper);
         self.updates.merge(updates);
         self.origin_requests += origin_requests;
@@ -255,10 +259,12 @@ impl LocationTally {
     }
 
     /// Whether the dimensions are valid for latencies of this resolution.
-    pub(super) fn is_valid_for(&self, resolution: Resolution) -> bool {
-        self.ops
-            .iter()
-            .all(|op| op.latency.is_valid_for(resolution))
+    pub(super) fn is_valid_for(&self, resolution: Resolution, slices: usize) -> bool {
+        self.timeline.len() == slices
+            && self
+                .ops
+                .iter()
+                .all(|op| op.latency.is_valid_for(resolution))
             && self.by_missed_versions.len() <= MAX_VERSIONS_BEHIND + 1
             && self.overdue.is_valid()
             && self.stale_times.is_valid()

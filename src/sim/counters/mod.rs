@@ -1,7 +1,7 @@
 //! Measurements of one trial. All counts are integers, so sums do not depend on the order of
 //! additions.
 //!
-//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](edgelag_base::Time)
+//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`]
 //! are not counted at all. Operations that begin during the warm-up appear only in timelines. All
 //! later operations are *measured*: they appear in all counts. Only the steps of flows can begin
 //! after the end of the trial. They count for their flow, and for nothing else.
@@ -16,61 +16,63 @@
 mod bins;
 mod caches;
 mod even;
-mod fine_timeline;
 mod flows;
+mod health;
 mod responses;
 
 mod location;
 mod merge;
 mod namespace;
 mod operation;
-mod phases;
+mod recording;
 mod routing;
+mod segmented;
 mod sessions;
 mod spread;
 mod station;
 mod timeline;
-mod unanswered;
 mod visibility;
 
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_base::{LocationIx, Time};
 use edgelag_model::case::UnknownQueue;
 
 pub use bins::{AgeBins, Fraction, LogHistogram};
 pub(crate) use caches::TierOutcome;
 pub use caches::{BoundedCacheTally, TierTally};
-pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
 pub use flows::{FlowOutcomes, FlowTally, StepTally};
+pub use health::{Disruption, HealthBin, HealthSeries, RequestSeries, STALL_TIME};
 pub use location::{LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
 use merge::merge_fields;
 pub use namespace::{FurtherUnits, NamespaceTally};
 pub(crate) use operation::{CompletedRead, EndedOperation};
-pub use phases::{IncidentTally, PhaseOutcomes, PhaseTally};
 pub use responses::SiblingTally;
 pub use routing::RoutingTally;
+pub use segmented::{Segmentable, Segmented};
 pub use sessions::{GuaranteeTally, SessionTally};
 pub use spread::{SpreadSample, SpreadWrite};
-pub use station::{StationPhase, StationSlice, StationTally};
+pub use station::{LoadBin, StationTally};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
-pub use unanswered::{ThinTraffic, UnansweredTally, UnansweredTime};
 pub use visibility::{StaleTimes, Thresholds, WeightSums};
 
 /// All measurements of one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Observations {
     /// Per namespace, in the order of the case.
-    pub namespaces: Vec<NamespaceTally>,
+    pub namespaces: Vec<Segmented<NamespaceTally>>,
     /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
-    pub flows: Vec<FlowTally>,
+    pub flows: Vec<Segmented<FlowTally>>,
     /// Per station, in the order of the case.
-    pub stations: Vec<StationTally>,
+    pub stations: Vec<Segmented<StationTally>>,
     /// Per location: bytes of values sent to other locations and to clients in the measured time.
     /// Empty without stations and links.
-    pub egress: Vec<u128>,
+    pub egress: Vec<Segmented<u128>>,
+    /// The measured nanoseconds. A sampling window counts as the whole period that it represents.
+    pub exposure: Segmented<u128>,
     /// The sum of one hash for each operation, over its response and its completion time. It shows
     /// whether two runs gave the same responses at the same times, in whatever order they simulated
     /// them.
@@ -108,31 +110,21 @@ impl Observations {
     /// Whether these measurements have the same dimensions as `other`, so that both can be
     /// combined. `fault_count` is the number of faults in their case.
     pub fn is_compatible_with(&self, other: &Observations, fault_count: usize) -> bool {
-        if self.namespaces.len() != other.namespaces.len()
-            || self.stations.len() != other.stations.len()
-            || self.egress.len() != other.egress.len()
-        {
-            return false;
-        }
-
-        let namespaces_are_valid = self
-            .namespaces
-            .iter()
-            .zip(&other.namespaces)
-            .all(|(tally, other)| tally.is_compatible_with(other));
-
-        let mut stations = self.stations.iter().zip(&other.stations);
-        let stations_are_valid = stations.all(|(tally, other)| tally.is_compatible_with(other));
-
-        let mut flows = self.flows.iter().zip(&other.flows);
-        let flows_are_valid = self.flows.len() == other.flows.len()
-            && flows.all(|(tally, other)| tally.is_compatible_with(other));
-
-        let faults_are_valid = self
-            .faults
-            .iter()
-            .all(|period| period.is_valid_for(fault_count));
-        namespaces_are_valid && stations_are_valid && flows_are_valid && faults_are_valid
+        all_match(
+            &self.namespaces,
+            &other.namespaces,
+            NamespaceTally::is_compatible_with,
+        ) && all_match(
+            &self.stations,
+            &other.stations,
+            StationTally::is_compatible_with,
+        ) && all_match(&self.flows, &other.flows, FlowTally::is_compatible_with)
+            && all_match(&self.egress, &other.egress, |_, _| true)
+            && self.exposure.matches(&other.exposure, |_, _| true)
+            && self
+                .faults
+                .iter()
+                .all(|period| period.is_valid_for(fault_count))
     }
 
     /// Adds the measurements of another part of the same trial. All parts have the same fault
@@ -145,6 +137,7 @@ impl Observations {
             egress,
             fingerprint,
             events,
+            exposure: _,
             faults: _,
             stopped_by: _,
             unknown_queue: _,
@@ -164,27 +157,82 @@ impl Observations {
     ///
     /// # Panics
     /// If the timeline has fewer slices.
-    pub(crate) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
+    pub(crate) fn even_out(&mut self, slices: &Range<usize>, times: &Range<Time>, draw: u64) {
         for namespace in &mut self.namespaces {
-            namespace.even_out(slices, draw);
+            namespace.total.even_out(slices, draw);
         }
         for station in &mut self.stations {
-            station.even_out(slices, draw);
+            station.even_out(times.clone());
         }
     }
 
-    /// Ends the trial, after all its parts have been added: computes what needs all of them.
-    pub(crate) fn conclude(&mut self) {
-        for namespace in &mut self.namespaces {
-            if let Some(incidents) = &mut namespace.incidents {
-                incidents.conclude();
+    /// Returns the measurements of some segments as if they were a whole trial, without time
+    /// series.
+    #[must_use]
+    pub fn restricted_to(&self, segments: &[usize]) -> Observations {
+        let mut namespaces = restrict_all(&self.namespaces, segments);
+        for (part, whole) in namespaces.iter_mut().zip(&self.namespaces) {
+            // Estimates need a location in every trial, even in those where it was idle.
+            for (position, counts) in whole.locations.iter().enumerate() {
+                if counts.is_some() {
+                    part.total.location(LocationIx::from_position(position));
+                }
             }
+            part.total.stored_bytes = whole.stored_bytes;
+        }
+
+        Observations {
+            namespaces,
+            flows: restrict_all(&self.flows, segments),
+            stations: restrict_all(&self.stations, segments),
+            egress: restrict_all(&self.egress, segments),
+            exposure: self.exposure.restricted_to(segments),
+            faults: Vec::new(),
+            stopped_by: self.stopped_by.clone(),
+            unknown_queue: self.unknown_queue.clone(),
+            ..*self
         }
     }
+}
+
+fn restrict_all<T: Segmentable>(all: &[Segmented<T>], segments: &[usize]) -> Vec<Segmented<T>> {
+    all.iter()
+        .map(|counts| counts.restricted_to(segments))
+        .collect()
+}
+
+fn all_match<T: Segmentable>(
+    all: &[Segmented<T>],
+    expected: &[Segmented<T>],
+    is_compatible: fn(&T, &T) -> bool,
+) -> bool {
+    all.len() == expected.len()
+        && all
+            .iter()
+            .zip(expected)
+            .all(|(counts, expected)| counts.matches(expected, is_compatible))
 }
 
 /// An amount, such as bytes or nanoseconds, as often as an operation of this weight counts.
 #[inline]
 pub(crate) fn weighted(amount: u64, weight: u64) -> u128 {
     u128::from(amount) * u128::from(weight)
+}
+
+/// An active period of a fault.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct FaultPeriod {
+    /// Index of the fault in the case's list.
+    pub fault: u16,
+    /// Start in nanoseconds of simulated time.
+    pub from: u64,
+    /// End in nanoseconds of simulated time.
+    pub until: u64,
+}
+
+impl FaultPeriod {
+    /// Whether it is valid in a case with this many faults.
+    pub(super) fn is_valid_for(&self, fault_count: usize) -> bool {
+        usize::from(self.fault) < fault_count && self.from <= self.until
+    }
 }

@@ -1,28 +1,26 @@
-//! Measurements of one namespace. The simulation reports each operation here, and the tally passes
-//! it on to the timelines and to the counts of its location.
+//! The measurements of one namespace. `recording.rs` decides which time they belong to.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{Duration, Failure, LocationIx, Time};
-use edgelag_model::case::PhaseTimes;
+use edgelag_base::{Duration, LocationIx, Time};
+use edgelag_model::case::SLICES;
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
 use super::even::even_out;
 use super::{
-    BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction, IncidentTally,
-    LocationTally, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline, WeightSums,
-    merge_fields,
+    BoundedCacheTally, CompletedRead, EndedOperation, Fraction, HealthSeries, LocationSlice,
+    LocationTally, Segmentable, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline,
+    WeightSums, merge_fields,
 };
 use crate::oracle::{KeptUpdates, UpdateConflict};
 
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NamespaceTally {
-    /// Totals over all locations, complete after `NamespaceTally::finish`. Latencies have a finer
+    /// Totals over all locations, complete after the trial ends. Latencies have a finer
     /// resolution here than per location.
     pub all: LocationTally,
     /// Per location of the case; `None` if it has neither clients nor probes.
@@ -69,10 +67,8 @@ pub struct NamespaceTally {
     pub further_units: FurtherUnits,
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
     pub stored_bytes: u128,
-    /// Counts in short slices of time; present if the case has faults.
-    pub fine_timeline: Option<Box<FineTimeline>>,
-    /// Counts before, during and after incidents; present if the case has any.
-    pub incidents: Option<Box<IncidentTally>>,
+    /// Present if the case has incidents, and never in a segment.
+    pub health: Option<Box<HealthSeries>>,
 }
 
 merge_fields!(NamespaceTally {
@@ -98,8 +94,7 @@ merge_fields!(NamespaceTally {
     written_bytes,
     further_units,
     stored_bytes,
-    fine_timeline,
-    incidents
+    health
 });
 
 merge_fields!(KeptUpdates {
@@ -135,30 +130,23 @@ impl NamespaceTally {
     ) -> NamespaceTally {
         let mut locations = vec![None; location_count];
         for location in used {
-            locations[location] = Some(new_location_tally());
+            locations[location] = Some(new_location_tally(SLICES));
         }
 
+        let mut all = LocationTally::default();
+        all.timeline = vec![LocationSlice::default(); SLICES];
         NamespaceTally {
+            all,
             locations,
             timeline: Timeline::new(duration),
             ..NamespaceTally::default()
         }
     }
 
-    /// Makes the tally count operations in a [`FineTimeline`] as well.
-    pub fn enable_fine_timeline(&mut self) {
-        self.fine_timeline = Some(Box::new(FineTimeline::new(self.timeline.width())));
-    }
-
-    /// Makes the tally count operations by phase as well.
-    pub fn enable_phases(&mut self, times: &Arc<PhaseTimes>) {
-        self.incidents = Some(Box::new(IncidentTally::new(times)));
-    }
-
     /// The counts of a location, which are created if it has none yet.
     #[inline]
     pub(crate) fn location(&mut self, location: LocationIx) -> &mut LocationTally {
-        self.locations[location].get_or_insert_with(new_location_tally)
+        self.locations[location].get_or_insert_with(|| new_location_tally(self.all.timeline.len()))
     }
 
     /// The counts of the limited caches of a tier at a location.
@@ -175,90 +163,25 @@ impl NamespaceTally {
         &mut caches[location]
     }
 
-    /// Whether an operation is a step of a flow that began too late to appear in timelines.
-    #[inline]
-    fn is_after_end(&self, began: Time, measured: bool) -> bool {
-        !measured && began >= self.timeline.end()
-    }
+    /// Counts a measured read, or the get of a measured update.
+    #[inline(always)]
+    pub(super) fn count_measured_read(&mut self, location: LocationIx, read: &CompletedRead) {
+        self.location(location).count_read(read);
 
-    /// Whether an operation appears in no count at all.
-    fn ignores(&self, operation: EndedOperation) -> bool {
-        operation.weight == 0
-            || operation.invoked < Time::ZERO
-            || self.is_after_end(operation.invoked, operation.measured)
-    }
-
-    /// Counts a completed read or the completed get of an update.
-    #[inline]
-    pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
-        if read.weight == 0
-            || read.invoked < Time::ZERO
-            || self.is_after_end(read.began, read.measured)
-        {
-            return;
-        }
-
-        // Immediate responses reach the histograms over all locations only in `finish`.
-        let nonzero_latency = read.latency.filter(|&latency| latency != Duration::ZERO);
-
-        let slice = self.timeline.index(read.invoked);
-        if let Some(latency) = nonzero_latency {
-            let latencies = &mut self.timeline.slice_mut(slice).latency;
-            latencies.record_times(latency.as_nanos(), read.weight);
-        }
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(read.invoked).count_read(read);
-        }
-        let at_location = self.location(location);
-        at_location.timeline[slice].count_read(read);
-
-        if !read.measured {
-            return;
-        }
-
-        at_location.count_read(read);
-        if let Some(incidents) = &mut self.incidents {
-            incidents.count_read(location, read);
-        }
-        if let Some(latency) = nonzero_latency {
+        // Zero latencies reach the totals only in `add_up_locations`.
+        if let Some(latency) = read.latency.filter(|&latency| latency != Duration::ZERO) {
             self.all
                 .op_mut(read.kind)
                 .count_response(latency, read.weight);
         }
-        if read.kind == OpKind::Read && read.cause.is_some() {
-            let overdue = read.verdict.overdue(read.invoked);
-            self.overdue.record_times(overdue.as_nanos(), read.weight);
-        }
-    }
-
-    /// Counts a read that is forwarded to the replicas.
-    #[inline]
-    pub(crate) fn count_origin_request(&mut self, now: Time, weight: u64) {
-        if now < Time::ZERO {
+        if read.kind != OpKind::Read {
             return;
         }
 
-        // Retries and late operations continue after the end of the trial, which the last slice
-        // must not contain.
-        if now < self.timeline.end() {
-            self.timeline.slice_at_mut(now).origin += weight;
-        }
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(now).origin += weight;
-        }
-    }
-
-    /// Counts a measured read of a location that is forwarded to the replicas `now`.
-    #[inline]
-    pub(crate) fn count_measured_origin_request(
-        &mut self,
-        location: LocationIx,
-        now: Time,
-        weight: u64,
-    ) {
-        self.location(location).origin_requests += weight;
-        if let Some(incidents) = &mut self.incidents {
-            incidents.count_origin_request(now, weight);
+        self.not_found += u64::from(read.is_absent) * read.weight;
+        if read.cause.is_some() {
+            let overdue = read.verdict.overdue(read.invoked);
+            self.overdue.record_times(overdue.as_nanos(), read.weight);
         }
     }
 
@@ -272,73 +195,19 @@ impl NamespaceTally {
         }
     }
 
-    /// Counts a write, update or delete that is answered `now`.
-    pub(crate) fn count_write(&mut self, write: EndedOperation, now: Time) {
-        if self.ignores(write) {
-            return;
-        }
-
-        self.timeline.slice_at_mut(write.invoked).writes += write.weight;
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            let slice = fine_timeline.slice_at_mut(write.invoked);
-            slice.count_response(now.since(write.invoked), write.weight);
-        }
-
-        if write.measured {
-            self.count_latency(write, now);
-        }
-    }
-
-    fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
+    pub(super) fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
         let latency = answered.since(operation.invoked);
         let at_location = self.location(operation.location);
         at_location
             .op_mut(operation.kind)
             .count_response(latency, operation.weight);
 
-        if let Some(incidents) = &mut self.incidents {
-            incidents.count_response(operation, answered);
-        }
-
-        // Immediate responses reach the totals only in `finish`.
+        // Immediate responses reach the totals only in `add_up_locations`.
         if latency != Duration::ZERO {
             self.all
                 .op_mut(operation.kind)
                 .count_response(latency, operation.weight);
         }
-    }
-
-    /// Counts an operation that fails for good `now`.
-    pub(crate) fn count_failure(&mut self, operation: EndedOperation, failure: Failure, now: Time) {
-        if self.ignores(operation) {
-            return;
-        }
-
-        let slice = self.timeline.slice_at_mut(operation.invoked);
-        slice.count_failure(operation.kind, operation.weight);
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.slice_at_mut(operation.invoked).failed += operation.weight;
-        }
-
-        if !operation.measured {
-            return;
-        }
-
-        let at_location = self.location(operation.location);
-        at_location.op_mut(operation.kind).failed[failure as usize] += operation.weight;
-        if let Some(incidents) = &mut self.incidents {
-            incidents.count_failure(operation, failure, now);
-        }
-    }
-
-    /// Counts a further attempt of a measured operation after a failure.
-    pub(crate) fn count_retry(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
-        self.location(location).op_mut(kind).retries += weight;
-    }
-
-    /// Counts a second request for a measured operation whose first one is slow.
-    pub(crate) fn count_hedge(&mut self, location: LocationIx, kind: OpKind, weight: u64) {
-        self.location(location).op_mut(kind).hedges += weight;
     }
 
     /// Counts the effect on updates of a commit whose client is at `location`. The updates that it
@@ -362,7 +231,7 @@ impl NamespaceTally {
 
     /// Counts a followed write that commits before the `duration`. `write.since` has the same order
     /// as `readers`.
-    pub(crate) fn count_followed(
+    pub(super) fn count_windows(
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,
@@ -392,21 +261,16 @@ impl NamespaceTally {
         self.all.stale_times.note_outliving(age, Duration::MAX);
     }
 
-    /// Ends the trial or a part of it: computes the totals over all locations.
-    pub(crate) fn finish(&mut self) {
+    pub(super) fn add_up_locations(&mut self) {
         for tally in self.locations.iter_mut().flatten() {
             tally.finish(&mut self.all);
             self.all.add_counts(tally);
         }
-        self.timeline.finish(&self.all.timeline);
     }
 
     /// See [`Observations::even_out`](super::Observations::even_out).
     pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         self.timeline.even_out(slices, draw);
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.even_out(slices, draw);
-        }
 
         even_out(&mut self.all.timeline[slices.clone()], draw);
         for tally in self.locations.iter_mut().flatten() {
@@ -416,35 +280,39 @@ impl NamespaceTally {
 
     /// Whether `other` has the same dimensions, so that both tallies can be combined.
     pub(super) fn is_compatible_with(&self, other: &NamespaceTally) -> bool {
+        let slices = other.all.timeline.len();
         let location_count = other.locations.len();
 
         let mut locations = self.locations.iter().flatten();
         let locations_are_valid = self.locations.len() == location_count
-            && locations.all(|tally| tally.is_valid_for(Resolution::Coarse));
+            && locations.all(|tally| tally.is_valid_for(Resolution::Coarse, slices));
         let caches_are_valid = self
             .bounded_caches
             .iter()
             .all(|caches| caches.len() <= location_count);
-        let fine_timelines_are_valid = match (&self.fine_timeline, &other.fine_timeline) {
-            (Some(timeline), Some(other)) => timeline.is_compatible_with(other),
-            (None, None) => true,
-            _ => false,
-        };
-        let incidents_are_valid = match (&self.incidents, &other.incidents) {
-            (Some(incidents), Some(other)) => incidents.is_compatible_with(other),
+        let health_is_valid = match (&self.health, &other.health) {
+            (Some(health), Some(other)) => health.is_compatible_with(other),
             (None, None) => true,
             _ => false,
         };
 
         locations_are_valid
-            && incidents_are_valid
+            && health_is_valid
             && caches_are_valid
-            && fine_timelines_are_valid
-            && self.all.is_valid_for(Resolution::Fine)
+            && self.all.is_valid_for(Resolution::Fine, slices)
             && self.overdue.is_valid_for(Resolution::Fine)
             && self.thresholds.later.is_valid_for(Resolution::Fine)
             && self.spread.is_valid_for(location_count)
             && self.timeline.is_compatible_with(&other.timeline)
+    }
+}
+
+impl Segmentable for NamespaceTally {
+    fn blank(&self) -> NamespaceTally {
+        NamespaceTally {
+            locations: vec![None; self.locations.len()],
+            ..NamespaceTally::default()
+        }
     }
 }
 
@@ -454,6 +322,8 @@ impl NamespaceTally {
 /// callers would otherwise reserve that stack space on each call.
 #[cold]
 #[inline(never)]
-fn new_location_tally() -> Box<LocationTally> {
-    Box::new(LocationTally::new(Resolution::Coarse))
+fn new_location_tally(slices: usize) -> Box<LocationTally> {
+    let mut tally = Box::new(LocationTally::new(Resolution::Coarse));
+    tally.timeline = vec![LocationSlice::default(); slices];
+    tally
 }

@@ -36,6 +36,8 @@ pub(crate) struct CompletedRead {
     pub(crate) is_absent: bool,
     /// How the first tier of caches answered it; `None` without caches.
     pub(crate) first_tier: Option<ResponseSource>,
+    /// Whether a cache in any tier served it.
+    pub(crate) is_from_cache: bool,
     /// Why it was stale; `None` if it was fresh.
     pub(crate) cause: Option<Cause>,
     /// Its latency; `None` for the get of an update, which is still in progress.

@@ -10,7 +10,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Portion, Resolution};
 
 use super::even::{Divisible, even_out};
-use super::{CompletedRead, Fraction, TierOutcome, merge_fields};
+use super::{CompletedRead, Fraction, merge_fields};
 
 /// The counts of a slice with its position in time.
 #[derive(Debug)]
@@ -23,10 +23,7 @@ pub struct TimedSlice<'a, T> {
     pub counts: &'a T,
 }
 
-pub(super) fn with_times<T>(
-    slices: &[T],
-    width: Duration,
-) -> impl Iterator<Item = TimedSlice<'_, T>> {
+fn with_times<T>(slices: &[T], width: Duration) -> impl Iterator<Item = TimedSlice<'_, T>> {
     let seconds = width.as_secs_f64();
 
     slices
@@ -129,7 +126,7 @@ impl Timeline {
     ///
     /// Immediate responses are not counted here while the trial runs. Their number is the number of
     /// `reads` in a slice minus the number of latencies that the slice has recorded.
-    pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
+    pub(super) fn finish(&mut self, reads: &[LocationSlice]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
             let immediate = reads.stale.of - slice.latency.count();
             slice.latency.record_times(0, immediate);
@@ -210,15 +207,15 @@ impl Divisible for NamespaceSlice {
 pub struct LocationSlice {
     /// Stale reads among all reads.
     pub stale: Fraction,
-    /// Hits among requests to the first tier of caches.
-    pub first: Fraction,
+    /// Reads that any cache served, among all reads. Zero of zero without caches.
+    pub cached: Fraction,
     /// Sum of the latencies of all reads in nanoseconds.
     pub waited: u128,
 }
 
 merge_fields!(LocationSlice {
     stale,
-    first,
+    cached,
     waited
 });
 
@@ -227,9 +224,8 @@ impl LocationSlice {
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         self.waited += read.latency_nanos();
 
-        if let Some(outcome) = read.first_outcome() {
-            self.first
-                .count_times(outcome == TierOutcome::Hit, read.weight);
+        if read.first_tier.is_some() {
+            self.cached.count_times(read.is_from_cache, read.weight);
         }
         if read.kind == OpKind::Read {
             self.stale.count_times(read.verdict.is_stale(), read.weight);
@@ -241,7 +237,7 @@ impl Divisible for LocationSlice {
     fn portion(&self, portion: Portion) -> LocationSlice {
         LocationSlice {
             stale: self.stale.portion(portion),
-            first: self.first.portion(portion),
+            cached: self.cached.portion(portion),
             waited: portion.of_sum(self.waited, self.stale.of),
         }
     }

@@ -5,12 +5,14 @@ pub(crate) mod changes;
 pub(crate) mod checker;
 pub(crate) mod log;
 
+use std::sync::Arc;
+
 use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};
-use edgelag_model::case::{Case, FlowStep, Item};
+use edgelag_model::case::{Case, FlowStep, Item, TimeGrid};
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
-use crate::counters::FlowTally;
+use crate::counters::{FlowTally, Segmented};
 use crate::event::{ClosedLoopId, FlowId};
 use crate::flow::changes::Changes;
 use crate::flow::log::FlowLog;
@@ -27,15 +29,15 @@ pub(crate) struct Flows {
     pub(crate) running: IdSlab<FlowId, RunningFlow>,
     pub(crate) changes: Changes,
     /// In the order of [`Case::flows`].
-    pub(crate) tallies: Vec<FlowTally>,
+    pub(crate) tallies: Vec<Segmented<FlowTally>>,
     /// `None` unless the trial is recorded.
     pub(crate) log: Option<Box<FlowLog>>,
 }
 
 impl Flows {
-    pub(crate) fn new(case: &Case) -> Flows {
+    pub(crate) fn new(case: &Case, grid: &Arc<TimeGrid>) -> Flows {
         Flows {
-            tallies: FlowTally::per_flow(case),
+            tallies: FlowTally::per_flow(case, grid),
             ..Flows::default()
         }
     }

@@ -9,7 +9,7 @@ mod queue;
 
 use std::cmp::Reverse;
 
-use edgelag_base::{GarbageCollection, RngStream};
+use edgelag_base::{Duration, GarbageCollection, RngStream, StationIx, Time};
 use edgelag_model::case::{Case, Load, QueueModel, QueueRules, Resource, UnknownQueue};
 use edgelag_model::station::{StationOwner, StationSpec};
 
@@ -85,6 +85,21 @@ struct Pass {
 }
 
 impl Pass {
+    /// Returns the mean number of busy servers during the busiest fault or peak.
+    fn busy_in_incident(&self, case: &Case, station: StationIx) -> f64 {
+        let tally = &self.observations.stations[station];
+        let time = |nanos| Time::ZERO + Duration::from_nanos(nanos);
+
+        // Only the trial knows when its random faults struck.
+        let faults = self.observations.faults.iter();
+        let during_faults =
+            tally.mean_busy_servers(faults.map(|fault| time(fault.from)..time(fault.until)));
+        case.incidents()
+            .iter()
+            .map(|incident| tally.mean_busy_servers(incident.periods().iter().cloned()))
+            .fold(during_faults, f64::max)
+    }
+
     /// The full load of a resource, with its queue unless it is a quota.
     fn load_of<'a>(&self, case: &'a Case, resource: Resource) -> (Load, Option<Queue<'a>>) {
         let queue = match resource {
@@ -102,7 +117,7 @@ impl Pass {
 
         let mut load = queue.load();
         if let Resource::Servers(index) = resource {
-            load.busy_in_incident = self.observations.stations[index].busy_in_incident();
+            load.busy_in_incident = self.busy_in_incident(case, index);
         }
         (load, Some(queue))
     }

@@ -2,8 +2,8 @@
 //! that reads can return an older version.
 //!
 //! A location is checked whenever something happens that may change what it serves: the commit, a
-//! new version at a replica or in a cache, the expiry of an entry, or a fault. What a fetch in progress
-//! will deliver is not known yet, so that is taken into account when it ends.
+//! new version at a replica or in a cache, the expiry of an entry, or a fault. What a fetch in
+//! progress will deliver is not known yet, so that is taken into account when it ends.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::cache::Demand;
@@ -162,7 +162,8 @@ impl Observers {
         }
     }
 
-    /// Keeps the windows of the writes that a fetch has missed open for as long as reads could join it.
+    /// Keeps the windows of the writes that a fetch has missed open for as long as reads could join
+    /// it.
     #[inline]
     pub(crate) fn extend_windows(&mut self, view: &View, delivery: FetchDelivery) {
         let FetchDelivery {
@@ -240,6 +241,13 @@ impl Observers {
         }
         if followed.observed.is_interrupted_by(view.context.trial, now) {
             self.finish(view, id);
+            return;
+        }
+
+        // Faults are lifted after the trial so that it can drain. No client reads from a replica
+        // that comes back then, so its old values must not reopen a window.
+        let until = followed.observed.until;
+        if view.groups[id.namespace].spec.has_faults && state.since < until && until <= now {
             return;
         }
 

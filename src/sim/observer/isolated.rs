@@ -65,7 +65,7 @@ pub(crate) fn draw(
         }
 
         let mut pairs = Pairs::new(trial, NamespaceIx::from_position(position));
-        let thresholds = &mut observations.namespaces[position].thresholds;
+        let thresholds = &mut observations.namespaces[position].total.thresholds;
         for number in 0..visibility.isolated_writes {
             if number.is_multiple_of(PAIRS_BETWEEN_CHECKS) && !on_progress(progress_per_check) {
                 return false;
@@ -157,6 +157,7 @@ impl<'a> Pairs<'a> {
             .threshold(&route, at_coordinator, &self.write.applied, |replica| {
                 coordinator.round_trips[replica].take()
             })
+            .expect("an isolated write reaches every replica that stores its key")
     }
 }
 

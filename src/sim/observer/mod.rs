@@ -18,11 +18,11 @@ mod threshold;
 mod what_if;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Probability, Time, Version};
-use edgelag_model::case::{CacheGroup, Case};
+use edgelag_model::case::CacheGroup;
 
 use crate::cache::tiers::Tiers;
 use crate::context::Context;
-use crate::counters::{Merge, NamespaceTally, Observations};
+use crate::counters::{Merge, NamespaceTally, Observations, Segmented};
 use crate::effect::{Effect, Effects};
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
 use crate::group::ReplicaGroup;
@@ -50,7 +50,7 @@ pub(crate) struct Observers {
     responses: Vec<HypotheticalRead>,
 
     /// The observers' counts for each namespace.
-    tallies: Vec<NamespaceTally>,
+    tallies: Vec<Segmented<NamespaceTally>>,
 
     /// Events that have yet to be scheduled.
     new_events: Vec<DueEvent>,
@@ -98,7 +98,8 @@ impl ObservedWrites {
 
 impl Observers {
     /// Creates the observers of a case; `None` if it observes no writes.
-    pub(crate) fn new(case: &Case, part: Part) -> Option<Box<Observers>> {
+    pub(crate) fn new(trial: &Trial, part: Part) -> Option<Box<Observers>> {
+        let case = trial.case;
         let observes_writes = case.namespaces.iter().any(|namespace| {
             let plan = &namespace.visibility;
             plan.probed_share != Probability::ZERO || plan.followed_share != Probability::ZERO
@@ -107,7 +108,7 @@ impl Observers {
             return None;
         }
 
-        let mut observers = Observers::idle(case);
+        let mut observers = Observers::idle(trial);
         if part == Part::Everything {
             for (writes, namespace) in observers.followed_writes.iter_mut().zip(&case.namespaces) {
                 writes.watch(&namespace.visibility, |_| true);
@@ -117,17 +118,17 @@ impl Observers {
     }
 
     /// Creates the observers for a simulation of reads that follows the simulation of all writes.
-    pub(crate) fn for_reads(case: &Case, observed: &ObservedWrites) -> Option<Box<Observers>> {
-        let mut observers = Observers::new(case, Part::Reads)?;
+    pub(crate) fn for_reads(trial: &Trial, observed: &ObservedWrites) -> Option<Box<Observers>> {
+        let mut observers = Observers::new(trial, Part::Reads)?;
         observers.probed_writes.clone_from(&observed.probed);
         Some(observers)
     }
 
     /// Observers that watch no location yet.
-    pub(crate) fn idle(case: &Case) -> Observers {
+    pub(crate) fn idle(trial: &Trial) -> Observers {
         let mut observers = Observers::default();
-        for _ in &case.namespaces {
-            let tally = NamespaceTally::new(case.locations.len(), [].into_iter(), case.duration);
+        for _ in &trial.case.namespaces {
+            let tally = Segmented::for_namespace(trial.case, &trial.grid, [].into_iter());
             observers.tallies.push(tally);
             observers.followed_writes.push(FollowedWrites::default());
         }

@@ -140,11 +140,12 @@ impl Observers {
     fn count_probe(&mut self, write: &ProbedWrite, delay: u16, from: LocationIx, is_fresh: bool) {
         let origin = ProbeOrigin::new(from, write.writer);
         let weight = write.observed.weight;
-        let tally = &mut self.tallies[write.namespace];
-        tally.probe_weights.count(weight);
-        tally
-            .location(from)
-            .count_probe(usize::from(delay), origin, is_fresh, weight);
+        self.tallies[write.namespace].record(write.committed, |tally| {
+            tally.probe_weights.count(weight);
+            tally
+                .location(from)
+                .count_probe(usize::from(delay), origin, is_fresh, weight);
+        });
     }
 }
 

@@ -9,7 +9,7 @@ use edgelag_model::replication::{ExchangeKind, ReadPath, ReplicaRoundTrip, Reque
 use super::followed_writes::FollowedWrite;
 use super::selection::Observed;
 use super::threshold::ThresholdCalculator;
-use crate::counters::{NamespaceTally, SpreadWrite, Thresholds};
+use crate::counters::{NamespaceTally, Segmented, SpreadWrite, Thresholds};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 
@@ -21,7 +21,7 @@ impl Trial<'_> {
         namespace: &Namespace,
         followed: &FollowedWrite,
         since: Vec<Time>,
-        tally: &mut NamespaceTally,
+        tally: &mut Segmented<NamespaceTally>,
     ) {
         let Observed { weight, until } = followed.observed;
         if followed.committed >= until {
@@ -41,14 +41,13 @@ impl Trial<'_> {
 
         let has_spread = write.since.iter().all(|&since| since <= until);
         if has_spread && write.began < namespace.visibility.examples_until {
-            tally.spread.insert(write);
+            tally.total.spread.insert(write);
         }
 
-        // If reads are fresh from the commit on, later replicas change no threshold.
-        let has_reached_all = !followed.applied.contains(&Time::NEVER);
-        let is_complete = has_reached_all || namespace.policy.reads_are_fresh();
-        if is_complete && draws_thresholds(namespace) {
-            self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+        if draws_thresholds(namespace) {
+            tally.record(followed.committed, |tally| {
+                self.draw_thresholds(namespace, followed, &mut tally.thresholds);
+            });
         }
     }
 
@@ -84,7 +83,11 @@ impl Trial<'_> {
                 calculator.threshold(&route, at_coordinator, &followed.applied, |replica| {
                     self.draw_read_round_trip(namespace, coordinator, replica, stream)
                 });
-            thresholds.record(threshold, &visibility.delays, followed.observed.weight);
+            // A write that never reaches the queried replicas has no time to visibility. Its
+            // staleness window is right-censored instead.
+            if let Some(threshold) = threshold {
+                thresholds.record(threshold, &visibility.delays, followed.observed.weight);
+            }
         }
     }
 

@@ -38,7 +38,7 @@ impl ThresholdCalculator {
 
     /// The shortest time after a commit from which a read is fresh. A read that begins t after the
     /// commit is stale if each of the first R replicas to answer is asked before it has the write
-    /// (PBS, section 5.1).
+    /// (PBS, section 5.1). Returns `None` if none of them ever gets the write.
     ///
     /// - `at_coordinator`: when a read that begins at the commit reaches its coordinator.
     /// - `applied`: when each replica has the write.
@@ -49,14 +49,14 @@ impl ThresholdCalculator {
         at_coordinator: Time,
         applied: &[Time],
         round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
-    ) -> Duration {
+    ) -> Option<Duration> {
         let awaited = self.draw_responses(route, round_trip);
 
         self.first_responses(awaited)
             .iter()
+            .filter(|response| applied[response.replica] != Time::NEVER)
             .map(|response| applied[response.replica].since(at_coordinator + response.asked))
             .min()
-            .expect("a read waits for at least one response")
     }
 
     /// Fills the buffer. Returns the number of responses that the read waits for.

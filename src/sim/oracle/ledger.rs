@@ -157,26 +157,26 @@ impl Ledger {
         }
     }
 
-    /// Counts the committed versions later than `after`, up to and including `up_to`, each with the
-    /// `weight` of the time of its commit. Versions that wrong clocks have discarded do not count.
-    pub(crate) fn count_commits(
+    /// Returns the commit times of the versions later than `after`, up to and including `up_to`.
+    /// Skips versions that clock skew discarded.
+    pub(crate) fn commit_times(
         &self,
         key: KeyId,
         after: Version,
         up_to: Version,
-        weight: impl Fn(Time) -> u64,
-    ) -> u64 {
-        let Some(history) = self.histories.get(key) else {
-            return 0;
-        };
-
-        let commits = history.log.commits();
-        (history.rank_of(Ordinal::from_version(after))
-            ..history.rank_of(Ordinal::from_version(up_to)))
-            .filter(|&index| !history.is_discarded(index))
-            .filter(|&index| !commits[index].is_pending())
-            .map(|index| weight(commits[index].at))
-            .sum()
+    ) -> impl Iterator<Item = Time> {
+        self.histories
+            .get(key)
+            .into_iter()
+            .flat_map(move |history| {
+                let commits = history.log.commits();
+                (history.rank_of(Ordinal::from_version(after))
+                    ..history.rank_of(Ordinal::from_version(up_to)))
+                    .filter(move |&index| {
+                        !history.is_discarded(index) && !commits[index].is_pending()
+                    })
+                    .map(move |index| commits[index].at)
+            })
     }
 
     /// The number of the first version that a stale read of `returned` has missed, which committed

@@ -36,7 +36,7 @@ impl ReplicaHandler<'_, '_> {
         let conflict = self.group.record_commit(running, now, is_measured, weight);
         if is_measured {
             self.group
-                .count_commit(self.meter, running, conflict.as_ref(), weight);
+                .count_commit(self.meter, running, conflict.as_ref(), now, weight);
         }
         self.group.free_old_versions(subject.key, now);
 
@@ -108,23 +108,24 @@ impl ReplicaGroup<'_> {
         meter: &mut Meter,
         write: &RunningExchange,
         conflict: Option<&UpdateConflict>,
+        now: Time,
         weight: u64,
     ) {
-        meter.tally.commits += weight;
+        meter.tally.record(now, |tally| tally.commits += weight);
         let Exchange { key, version, .. } = write.exchange;
 
         if self.clocks.is_some() {
-            self.count_superseded(key, version, weight, &mut meter.tally);
+            self.count_superseded(key, version, now, weight, &mut meter.tally);
         }
 
         // A change has no client, whose operation would be billed.
         if self.commits.received.is_some() {
-            meter.count_written_value(key, version.is_absent(), weight);
+            meter.count_written_value(key, version.is_absent(), now, weight);
         }
         if let Some(conflict) = conflict {
-            meter
-                .tally
-                .count_update_conflict(write.from, conflict, weight);
+            meter.tally.record(now, |tally| {
+                tally.count_update_conflict(write.from, conflict, weight);
+            });
         }
     }
 }

@@ -108,6 +108,7 @@ impl ReplicaHandler<'_, '_> {
     fn count_origin_request(&mut self, read: &ReplicaRead) {
         let weight = self.weight(read.requester, read.request.key);
         self.meter
+            .tally
             .count_origin_request(read.measured_at, self.context.now(), weight);
     }
 

@@ -150,8 +150,12 @@ impl ReplicaHandler<'_, '_> {
         if let Some(since) = read.waiting_since
             && result.read_at > since
         {
-            let routing = &mut self.meter.tally.location(reader).routing;
-            routing.count_wait(result.read_at.since(since), weight);
+            self.meter.tally.record(result.read_at, |tally| {
+                tally
+                    .location(reader)
+                    .routing
+                    .count_wait(result.read_at.since(since), weight);
+            });
         }
     }
 }

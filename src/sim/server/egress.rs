@@ -4,7 +4,7 @@ use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::Snapshot;
 
 use crate::context::Context;
-use crate::counters::weighted;
+use crate::counters::{Segmented, weighted};
 use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
@@ -19,8 +19,8 @@ struct SenderDown {
 
 impl Stations<'_> {
     /// The bytes that each location has sent in the measured time.
-    pub(crate) fn egress(&self) -> Vec<u128> {
-        self.links.iter().map(|link| link.egress).collect()
+    pub(crate) fn egress(&self) -> Vec<Segmented<u128>> {
+        self.links.iter().map(|link| link.egress.clone()).collect()
     }
 
     /// Removes and returns the demand that each link has measured.
@@ -103,7 +103,8 @@ impl Stations<'_> {
         }
 
         if (case.warmup..case.duration).contains(&now) {
-            link.egress += weighted(bytes.as_u64(), copies.weight(context.trial, now));
+            let sent = weighted(bytes.as_u64(), copies.weight(context.trial, now));
+            link.egress.record(now, |egress| *egress += sent);
         }
         Ok(link.free.max(now).since(now))
     }

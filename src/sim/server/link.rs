@@ -3,6 +3,7 @@
 use edgelag_base::{Bytes, Duration, LocationIx, Time};
 use edgelag_model::case::Resource;
 
+use crate::counters::Segmented;
 use crate::server::demand::LinkDemand;
 use crate::trial::Trial;
 use crate::trial::sample::Copies;
@@ -12,15 +13,15 @@ pub(super) struct Link {
     /// Time at which it has sent all values that it has accepted so far.
     pub(super) free: Time,
     /// Bytes sent in the measured time.
-    pub(super) egress: u128,
+    pub(super) egress: Segmented<u128>,
     pub(super) demand: LinkDemand,
 }
 
 impl Link {
-    pub(super) fn new() -> Link {
+    pub(super) fn new(trial: &Trial) -> Link {
         Link {
             free: Time::MIN,
-            egress: 0,
+            egress: Segmented::new(0, &trial.grid),
             demand: LinkDemand::default(),
         }
     }

@@ -1,6 +1,7 @@
 //! Pools of servers and their queues.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use slab::Slab;
 
@@ -11,7 +12,7 @@ use edgelag_model::replication::{Message, Participant};
 use edgelag_model::station::{ServiceKind, StationSpec};
 
 use crate::context::Context;
-use crate::counters::StationTally;
+use crate::counters::{Segmented, StationTally};
 use crate::event::{Event, FetchId, JobId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
@@ -97,11 +98,18 @@ struct Station<'a> {
     in_service: Slab<InService>,
     /// Number of aborted jobs in `in_service`. Their servers are free.
     aborted: usize,
-    tally: StationTally,
+    tally: Segmented<StationTally>,
     /// What the full load does to requests in a sampled trial, if it makes them wait.
     steady: Option<&'a SteadyQueue>,
     /// The full load, as a sampled trial measures it.
     demand: StationDemand,
+}
+
+/// Whether a task competes for a server, or runs only in spare capacity.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Lane {
+    Foreground,
+    Background,
 }
 
 #[derive(Debug)]
@@ -117,6 +125,7 @@ struct InService {
     job: Option<Job>,
     /// In a sampled trial it lies ahead while the job waits.
     begun: Time,
+    lane: Lane,
     copies: Copies,
 }
 
@@ -124,7 +133,7 @@ impl<'a> Station<'a> {
     fn new(trial: &'a Trial<'a>, index: StationIx) -> Station<'a> {
         let case = trial.case;
         let steady = trial.steady_queue(Resource::Servers(index));
-        let mut tally = StationTally::new(case.warmup, case.duration, trial.phase_times.clone());
+        let mut tally = StationTally::empty(case, &trial.grid);
         if let Some(steady) = steady {
             tally.count_steady_queue(steady.queued, steady.most_queued);
         }
@@ -151,19 +160,25 @@ impl<'a> Station<'a> {
     }
 
     #[inline]
-    fn count_service(&mut self, from: Time, to: Time, copies: Copies) {
-        let weight = copies.weight(self.trial, from);
-        self.tally.count_square(
-            from,
-            to,
-            u128::from(weight) * u128::from(copies.at_once(self.trial)),
-        );
+    fn count_service(&mut self, times: Range<Time>, copies: Copies, lane: Lane) {
+        let weight = copies.weight(self.trial, times.start);
+        let is_background = lane == Lane::Background;
+        self.tally
+            .count_service(times, weight, copies.at_once(self.trial), is_background);
+    }
 
-        self.tally.count_busy(from, to, weight);
+    /// Counts an arriving request toward the demand, whether or not it's ever served.
+    fn count_demand(&mut self, context: &Context, task: Task) {
+        if self.spec.servers.is_some() {
+            let now = context.now();
+            let times = now..now + self.service_time(context, task);
+            self.tally
+                .count_demand(times, task.copies.weight(self.trial, now));
+        }
     }
 
     /// Takes a task of a sampled trial, with the wait that the full load gives it.
-    fn take_sampled(&mut self, context: &mut Context, task: Task, job: Job) {
+    fn take_sampled(&mut self, context: &mut Context, task: Task, job: Job, lane: Lane) {
         let now = context.now();
         if self.trial.case.measures(now) {
             let weight = task.copies.weight(self.trial, now);
@@ -173,20 +188,24 @@ impl<'a> Station<'a> {
         let wait = self.steady.map(|it| it.draw_wait(now, task.rng_stream));
         let begins = now + wait.unwrap_or_default();
         self.count_wait(now, begins, task.copies);
-        self.begin_service(context, task, job, begins);
+        self.begin_service(context, task, job, lane, begins);
     }
 
     /// Gives a task a server at this time, and draws the duration of its service. Faults that begin
     /// later do not change the duration.
-    fn begin_service(&mut self, context: &mut Context, task: Task, job: Job, begins: Time) {
-        let mut duration = self.service_time(task);
-        if let Some(faults) = &context.faults {
-            duration = faults.slowed_service(self.spec.at, duration);
-        }
-
+    fn begin_service(
+        &mut self,
+        context: &mut Context,
+        task: Task,
+        job: Job,
+        lane: Lane,
+        begins: Time,
+    ) {
+        let duration = self.service_time(context, task);
         let slot = self.in_service.insert(InService {
             job: Some(job),
             begun: begins,
+            lane,
             copies: task.copies,
         });
         let done = Event::ServiceDone(self.index, JobId(slot as u32));
@@ -205,16 +224,21 @@ impl<'a> Station<'a> {
         limit.is_some_and(|limit| self.waiting.len() >= limit as usize)
     }
 
-    /// Draws a service time without faults.
-    fn service_time(&self, task: Task) -> Duration {
+    /// Draws a task's service time, including any current slowdown. Repeated calls draw the same
+    /// time.
+    fn service_time(&self, context: &Context, task: Task) -> Duration {
         let distribution = self.spec.service.of(task.work);
-        distribution.map_or(Duration::ZERO, |time| time.first_of(task.rng_stream))
+        let duration = distribution.map_or(Duration::ZERO, |time| time.first_of(task.rng_stream));
+        match &context.faults {
+            Some(faults) => faults.slowed_service(self.spec.at, duration),
+            None => duration,
+        }
     }
 
     /// Records the length of the queue until now. Must be called before each change of the queue.
     fn record_queue(&mut self, now: Time) {
         let length = self.waiting.len() as u64;
-        self.tally.count_queued(length, self.queue_changed, now);
+        self.tally.count_queued(length, self.queue_changed..now);
         self.queue_changed = now;
     }
 
@@ -235,7 +259,7 @@ impl<'a> Station<'a> {
     fn serve_waiting(&mut self, context: &mut Context) -> u64 {
         let mut started = 0;
         while let Some(Waiting { task, job, .. }) = self.dequeue(context.now()) {
-            self.begin_service(context, task, job, context.now());
+            self.begin_service(context, task, job, Lane::Foreground, context.now());
             started += 1;
         }
         self.serve_background(context);
@@ -246,7 +270,7 @@ impl<'a> Station<'a> {
         while self.has_free_server()
             && let Some((task, job)) = self.background.pop_front()
         {
-            self.begin_service(context, task, job, context.now());
+            self.begin_service(context, task, job, Lane::Background, context.now());
         }
     }
 
@@ -257,7 +281,7 @@ impl<'a> Station<'a> {
         let mut in_service = std::mem::take(&mut self.in_service);
         for (_, service) in &mut in_service {
             if let Some(job) = service.job.take_if(|job| job.is_lost_in_crash(caches_only)) {
-                self.count_service(service.begun, now, service.copies);
+                self.count_service(service.begun..now, service.copies, service.lane);
                 self.aborted += 1;
                 lost.push(job);
             }
@@ -302,7 +326,7 @@ impl<'a> Stations<'a> {
         let indices = (0..case.stations.len()).map(StationIx::from_position);
         Stations {
             all: indices.map(|index| Station::new(trial, index)).collect(),
-            links: case.locations.iter().map(|_| Link::new()).collect(),
+            links: case.locations.iter().map(|_| Link::new(trial)).collect(),
             ..Stations::default()
         }
     }
@@ -341,8 +365,13 @@ impl<'a> Stations<'a> {
         job: Job,
     ) {
         let station = &mut self.all[index];
+        // A new write that queues behind a catch-up is still part of the normal load.
+        if matches!(job, Job::Replica(_, ReplicaJob::Deliver(..))) {
+            station.count_demand(context, task);
+        }
+
         if context.trial.full_load.is_some() {
-            station.take_sampled(context, task, job);
+            station.take_sampled(context, task, job, Lane::Background);
         } else {
             station.background.push_back((task, job));
             station.serve_background(context);
@@ -357,15 +386,16 @@ impl<'a> Stations<'a> {
         job: impl FnOnce() -> Job,
     ) -> Submission {
         let station = &mut self.all[index];
+        station.count_demand(context, task);
         if context.trial.full_load.is_some() {
-            station.take_sampled(context, task, job());
+            station.take_sampled(context, task, job(), Lane::Foreground);
             return Submission::Accepted;
         }
 
         let now = context.now();
         if station.has_free_server() || now < context.trial.case.queues_begin {
             station.count_wait(now, now, task.copies);
-            station.begin_service(context, task, job(), now);
+            station.begin_service(context, task, job(), Lane::Foreground, now);
             return Submission::Accepted;
         }
         if station.is_queue_full() {
@@ -403,7 +433,7 @@ impl<'a> Stations<'a> {
             return None;
         };
 
-        station.count_service(service.begun, context.now(), service.copies);
+        station.count_service(service.begun..context.now(), service.copies, service.lane);
         self.waiting -= station.serve_waiting(context);
         Some(job)
     }
@@ -457,7 +487,7 @@ impl<'a> Stations<'a> {
     }
 
     /// The measurements of each station.
-    pub(crate) fn into_tallies(self) -> Vec<StationTally> {
+    pub(crate) fn into_tallies(self) -> Vec<Segmented<StationTally>> {
         self.all.into_iter().map(|station| station.tally).collect()
     }
 }

@@ -40,16 +40,18 @@ pub(crate) fn count_session_violations(
         }
 
         let tally = &mut meters[record.namespace].tally;
-        let sessions = &mut tally.location(record.location).sessions;
-        let counts = if record.writes() {
-            &mut sessions.writes
-        } else {
-            &mut sessions.reads
-        };
         for &guarantee in checked_guarantees(case, history, record) {
             // A violation always counts, in whichever order the operations of one instant are.
             if violated.contains(guarantee) || preconditions.hold_for(guarantee, record, index) {
-                counts.count(guarantee, violated, weight_of(record));
+                tally.record(record.begun, |tally| {
+                    let sessions = &mut tally.location(record.location).sessions;
+                    let counts = if record.writes() {
+                        &mut sessions.writes
+                    } else {
+                        &mut sessions.reads
+                    };
+                    counts.count(guarantee, violated, weight_of(record));
+                });
             }
         }
     }

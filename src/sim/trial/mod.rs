@@ -24,7 +24,7 @@ use rustc_hash::FxHashSet;
 use edgelag_base::{
     Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time,
 };
-use edgelag_model::case::{Case, Namespace, PhaseTimes, Population, Stream};
+use edgelag_model::case::{Case, Namespace, Population, Stream, TimeGrid};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
@@ -88,8 +88,7 @@ pub(crate) struct Trial<'a> {
     pub(crate) slowest_reads: Vec<Duration>,
     /// The occurrences of all faults, sorted by fault, then by time.
     pub(crate) faults: Vec<Occurrence>,
-    /// When faults and peaks are active; `None` if the case has none.
-    pub(crate) phase_times: Option<Arc<PhaseTimes>>,
+    pub(crate) grid: Arc<TimeGrid>,
     pub(crate) garbage_collection: GarbageCollection,
     /// [`Case::max_timers`], which reads all streams.
     pub(crate) max_timers: u64,
@@ -126,7 +125,6 @@ impl<'a> Trial<'a> {
             .iter()
             .map(|namespace| ValueSizes::new(namespace, namespace_stream(rng_stream, namespace)))
             .collect();
-        let phase_times = case.phase_times(&faults).map(Arc::new);
         let has_full_load = sample.is_some() && !case.resources().is_empty();
 
         Trial {
@@ -145,7 +143,7 @@ impl<'a> Trial<'a> {
             sizes,
             detours: Detours::new(case),
             slowest_reads: read_times::slowest_reads(case),
-            phase_times,
+            grid: Arc::new(TimeGrid::new(case)),
             full_load: has_full_load.then(FullLoad::new),
             faults,
             garbage_collection: GarbageCollection::Never,

@@ -9,6 +9,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time};
 use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample};
 
+use crate::counters::{Segmented, weighted};
 use crate::trial::Trial;
 use crate::trial::arrival::NextArrival;
 use crate::trial::item_writes::{GroupItem, Windows, round_randomly};
@@ -170,14 +171,6 @@ impl<'a> DrawnSample<'a> {
         gaps
     }
 
-    /// The starts and ends of the windows that stand for a longer time.
-    pub(crate) fn cuts(&self) -> Vec<Time> {
-        let weighted = self.windows.iter().filter(|window| window.weight > 1);
-        weighted
-            .flat_map(|it| [it.times.start, it.times.end])
-            .collect()
-    }
-
     fn item_of(&self, namespace: NamespaceIx, key: KeyId) -> GroupItem {
         let sampled = &self.plan.namespaces[namespace];
         GroupItem {
@@ -234,6 +227,34 @@ impl Trial<'_> {
             Some(sample) => sample.weight(namespace, key, at),
             None => self.weight_without_sample,
         }
+    }
+
+    /// Returns the measured nanoseconds. Sampling windows land at random, so a short segment gets
+    /// more than its length in some trials and nothing in others.
+    pub(crate) fn exposure(&self) -> Segmented<u128> {
+        let Case {
+            warmup, duration, ..
+        } = *self.case;
+        let everything = [SamplingWindow {
+            times: warmup..duration,
+            weight: 1,
+        }];
+        let windows = self
+            .sample
+            .as_ref()
+            .map_or(&everything[..], |sample| &sample.windows);
+
+        let mut exposure = Segmented::new(0, &self.grid);
+        for window in windows {
+            self.grid
+                .for_each_overlap(window.times.clone(), |bin, nanos| {
+                    exposure.record(self.grid.bin_times(bin).start, |sum| {
+                        *sum += weighted(nanos, window.weight);
+                    });
+                });
+        }
+        exposure.total = duration.since(warmup).as_nanos().into();
+        exposure
     }
 
     /// For how many keys a key stands; 0 if it is not in the sample.

@@ -10,7 +10,8 @@ use crate::trial::OnProgress;
 use crate::trial_error::TrialError;
 
 impl World<'_> {
-    /// Runs the trial and returns its measurements, or `None` if a freed version was needed after all.
+    /// Runs the trial and returns its measurements, or `None` if a freed version was needed after
+    /// all.
     pub(crate) fn run_to_end(
         mut self,
         on_progress: &OnProgress,
@@ -74,6 +75,7 @@ impl World<'_> {
             flows: self.clients.flows.tallies,
             egress: self.stations.egress(),
             stations: self.stations.into_tallies(),
+            exposure: trial.exposure(),
             stopped_by: None,
             unknown_queue: None,
         };

@@ -92,7 +92,7 @@ impl<'a> World<'a> {
 
         let mut world = World::idle(trial, part, groups);
         world.stations = Stations::new(trial);
-        world.observers = Observers::new(case, part);
+        world.observers = Observers::new(trial, part);
         if part == Part::Everything {
             let everywhere: Vec<LocationIx> = (0..case.locations.len())
                 .map(LocationIx::from_position)
@@ -119,7 +119,7 @@ impl<'a> World<'a> {
         let arrivals = ArrivalQueue::new(trial, Vec::new(), Selection::Part(part));
         World {
             context: Context::new(trial, part),
-            clients: Clients::new(case, arrivals),
+            clients: Clients::new(case, &trial.grid, arrivals),
             caches: Caches::new(case),
             groups,
             exchanges: Exchanges::default(),

@@ -4,8 +4,8 @@ use edgelag_test_support::fixtures::workloads::SHOP;
 
 use crate::edgelag::Folder;
 
-/// By hand: 8 reads and 1 write per second are 21 and 2.6 million a month. D1 includes 25,000 and 50
-/// million.
+/// By hand: 8 reads and 1 write per second are 21 and 2.6 million a month. D1 includes 25,000 and
+/// 50 million.
 #[test]
 fn a_cost_of_zero_is_explained() {
     let folder = Folder::empty().file("shop.toml", SHOP);
@@ -13,7 +13,7 @@ fn a_cost_of_zero_is_explained() {
     let summary = folder.edgelag(command).run().exits(0).stdout();
 
     assert!(
-        summary.contains("within the plan's allowance, and its fee is excluded for D1 replicas"),
+        summary.contains("within the plan's allowance, fee excluded for D1 replicas"),
         "{summary}"
     );
 }

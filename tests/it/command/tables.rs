@@ -22,22 +22,13 @@ fn files_name_the_phase_and_the_failed_kind() {
         .map(|line| line.rsplit(',').next().unwrap())
         .collect();
     assert_eq!(
-        phases[..5],
-        ["*", "before", "during", "after", "before:one"]
+        phases,
+        ["before", "during", "after", "during:one", "during:two"]
     );
-    assert_eq!(phases.len(), 10);
 
     let timeline = folder.text("out/timeline.csv");
     assert!(timeline.contains(",read.error_rate,0.5,1,"), "{timeline}");
     assert!(!timeline.contains("write.error_rate"), "nothing is written");
-}
-
-/// A table without the rows that contain one of these texts.
-fn without_rows(table: &str, texts: &[&str]) -> String {
-    table
-        .split_inclusive('\n')
-        .filter(|row| !texts.iter().any(|text| row.contains(text)))
-        .collect()
 }
 
 /// The CSV files of a run that depend on arrivals.
@@ -77,8 +68,8 @@ impl Tables {
 }
 
 /// Settings without effect on the rate do not change any byte of the results: a day without a
-/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 adds
-/// the rows that each incident has, and nothing else.
+/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 has
+/// its own phases, but the same timeline.
 #[test]
 fn settings_without_effect_on_rates_do_not_change_results() {
     let plain = Tables::new("3/s", "");
@@ -92,11 +83,8 @@ fn settings_without_effect_on_rates_do_not_change_results() {
     assert!(Tables::with_clients_at("{ FRA = 5, SIN = 5 }", "6/s", "") == plain);
 
     let no_crowd = "flash.none = { key = 1, start = '5s', for = '90s', factor = 1 }";
-    let of_incidents = [",before\n", ",during\n", ",after\n", ",longest_outage,"];
-    let mut tables = Tables::new("3/s", no_crowd);
-    tables.summary = without_rows(&tables.summary, &of_incidents);
-    tables.timeline = without_rows(&tables.timeline, &[",origin_requests,"]);
-    assert!(tables == plain);
+    let timeline = Tables::new("3/s", no_crowd).timeline;
+    assert!(timeline == plain.timeline);
 
     let crowd = "flash.some = { key = 1, start = '5s', for = '90s', factor = 2 }";
     assert!(Tables::new("3/s", crowd) != plain);

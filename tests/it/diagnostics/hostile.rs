@@ -365,7 +365,15 @@ fn a_byte_order_mark_and_windows_line_ends_change_nothing() {
 
 #[test]
 fn the_least_rate_and_no_probes_are_accepted() {
-    summary_of(&small(&[("40/s", "5e-324/s")]), 0);
+    let idle = Folder::empty().file("s.toml", small(&[("40/s", "5e-324/s")]));
+    assert!(
+        idle.edgelag("run s.toml")
+            .run()
+            .exits(0)
+            .stdout()
+            .contains("No results")
+    );
+
     summary_of(&small(&[("[client", "visibility.delays = []\n[client")]), 0);
 }
 

@@ -129,10 +129,10 @@ steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_vers
 "#;
     let summary = summary_of(scenario, "", 0);
     assert_eq!(
-        cell(&summary, "Failed flows (editor)", "main cause"),
+        cell(&summary, "Failed flows of editor", "main cause"),
         "request error"
     );
-    assert_ne!(cell(&summary, "Failed flows (users)", "value"), "");
+    assert_ne!(cell(&summary, "Failed flows of users", "value"), "");
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn the_cause_of_the_whole_run_is_not_given_for_a_fault() {
         for = "10min""#};
     let lines = summary_of(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
     assert!(
-        lines[0].ends_with("during the fault: 100% (request error)"),
+        lines[1].ends_with("during the fault: 100% (request error)"),
         "{lines:#?}"
     );
 }

@@ -180,26 +180,26 @@ fn trials_with_invalid_dimensions_are_refused() {
 
     assert_refused("no namespace", |trial| trial.namespaces.clear());
     assert_refused("a place too few", |trial| {
-        trial.namespaces[0].locations.pop();
+        trial.namespaces[0].total.locations.pop();
     });
     assert_refused("coarse for fine", |trial| {
-        let namespace = &mut trial.namespaces[0];
+        let namespace = &mut trial.namespaces[0].total;
         let location = namespace.locations.iter().flatten().next().unwrap();
         namespace.all = *location.clone();
     });
     assert_refused("no slices", |trial| {
-        trial.namespaces[0].timeline = forged(&(SLICE_NANOS, 1.0f64, NO_SLICES));
+        trial.namespaces[0].total.timeline = forged(&(SLICE_NANOS, 1.0f64, NO_SLICES));
     });
     assert_refused("a pulse", |trial| {
-        trial.namespaces[0].fine_timeline = Some(forged(&(SLICE_NANOS, SLICE_NANOS, NO_SLICES)));
+        trial.namespaces[0].total.health = Some(Box::default());
     });
     assert_refused("a fault", |trial| {
         trial.faults = forged(&Vec::from([(7u16, 0u64, 1u64)]));
     });
     assert_refused("a write from nowhere", |trial| {
-        let mut write = trial.namespaces[0].spread.by_time_taken()[0].clone();
+        let mut write = trial.namespaces[0].total.spread.by_time_taken()[0].clone();
         write.from = LocationIx(77);
-        trial.namespaces[0].spread = forged(&Vec::from([write]));
+        trial.namespaces[0].total.spread = forged(&Vec::from([write]));
     });
 
     shard

@@ -143,7 +143,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             has_question,
             "{scenario}"
         );
-        assert!(words(&page).contains("(not published;"), "{scenario}");
+        assert!(words(&page).contains("unpublished values"), "{scenario}");
     }
 }
 
@@ -156,7 +156,12 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
     let manifest = folder.json("out/run.json");
     let setup = manifest["summary"]["setup"].as_array().unwrap();
     let fact = setup.iter().find(|it| it["label"] == "Assumed").unwrap();
-    assert!(fact["text"].as_str().unwrap().contains("replica locations"));
+    assert!(
+        fact["text"]
+            .as_str()
+            .unwrap()
+            .contains("presets etcd-serializable")
+    );
 }
 
 #[test]
@@ -219,7 +224,7 @@ fn a_forged_manifest_puts_no_markup_into_the_page() {
         "",
         "other.toml",
         "--vary ttl=1s,2s,4s",
-        "--vary ttl=1s,8s --vary r=1,2,3 --require staleness.max<3s",
+        "--vary ttl=1s,8s --vary r=1,2,3 --require staleness.max<3s --minimize read.p99",
         "--set fault.outage={what.replica-down.at=['FRA','SIN'],start='8s',for='5s'}",
     ] {
         let command = format!("run -q -o out small.toml {options}");

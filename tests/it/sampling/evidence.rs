@@ -105,7 +105,7 @@ fn the_longest_staleness_of_a_sample_has_its_bounds() {
         "replication.single = {}\nconflicts.clock.skew.normal = '1ms'",
     );
     let longest = |scenario: &str| {
-        let summary = summary_of(scenario, "--show staleness.max", 0);
+        let summary = summary_of(scenario, "--require staleness.max<1ms", 1);
         cell(&summary, "Max staleness", "value").to_owned()
     };
     assert!(longest(&with_clocks).starts_with('≥'));
@@ -203,7 +203,10 @@ fn an_overloaded_sample_passes_nothing() {
     let site = "site.db = { at = 'IAD', servers = 1, service.read = '1ms' }";
     let folder = Folder::empty().file("s.toml", format!("{site}\n{UNIFORM}"));
 
-    let overloaded = folder.edgelag("run s.toml -o out").run().exits(1);
+    let overloaded = folder
+        .edgelag("run s.toml -o out --require read.p99<1h")
+        .run()
+        .exits(1);
     assert!(
         overloaded
             .stdout()
@@ -236,5 +239,5 @@ fn an_unknown_queue_leaves_out_only_what_it_affects() {
     assert!(!folder.at("out/timeline.csv").exists());
 
     run("--require hit_ratio>1%").exits(0);
-    run("--require utilization<99%").exits(3);
+    run("--require utilization<99%").exits(0);
 }

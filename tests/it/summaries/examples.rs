@@ -51,7 +51,7 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         "variants_with_a_threshold",
         MODELS,
         "own-write.toml --trials 5 --require flow_failures.read_your_writes==0",
-        0,
+        1,
     ),
     ("one_run_with_faults", MODELS, "patroni.toml --trials 3", 0),
     (

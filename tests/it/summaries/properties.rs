@@ -39,7 +39,7 @@ fn runs() -> Scenarios {
 fn harms(rows: &[TableRow]) -> Vec<&'static str> {
     let is_harm = |row: &TableRow, metric: &str, least: f64| {
         let is_whole = match metric {
-            "utilization" => row["stat"] == "max",
+            "utilization" | "lost_writes" => true,
             // The kinds of writes are pooled, so one of them may be above the whole.
             "error_rate" => row["stat"] == "rate" && row["op"] == "read" && row["location"] == "*",
             _ => row["stat"] == "rate" && row["location"] == "*",
@@ -55,6 +55,14 @@ fn harms(rows: &[TableRow]) -> Vec<&'static str> {
 /// The numbers of the values that a line states. Limits, intervals, bounds and factors stand in
 /// parentheses, and names of cases before the first colon.
 fn stated_numbers(line: &str) -> Vec<String> {
+    // An outage's share and count refer to the affected locations, so only its length is tabulated.
+    if let Some((_, length)) = ["down for ", "fail for ", "stall for "]
+        .iter()
+        .find_map(|verb| line.split_once(verb))
+    {
+        return Vec::from_iter(length.split(' ').next().map(str::to_owned));
+    }
+
     let (_, values) = line.split_once(": ").unwrap_or(("", line));
     let outside = values
         .split('(')

@@ -133,14 +133,14 @@ fn each_missed_threshold_is_named_with_its_namespace() {
     let lines = summary_of(&format!("{thresholds}\n{SHOP}"), "", 1).lines;
 
     assert!(
-        lines[0].starts_with("FAIL: max staleness (flags) "),
+        lines[0].starts_with("FAIL: max staleness in flags "),
         "{lines:#?}"
     );
     assert_eq!(
         lines[1..],
         [
-            "FAIL: read latency p90 (settings) 200 ms (must be < 50 ms)",
-            "FAIL: read latency p50 (settings) 200 ms (must be < 100 ms)"
+            "FAIL: read latency p90 in settings 200 ms (must be < 50 ms)",
+            "FAIL: read latency p50 in settings 200 ms (must be < 100 ms)"
         ]
     );
 }
@@ -152,7 +152,7 @@ fn the_table_shows_the_namespace_that_a_setting_changes() {
     let summary = summary_of(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
     let table = &summary.tables[0];
     let mut headings = table.columns.iter().map(|column| &column.heading);
-    let column = headings.position(|it| it == "Origin requests (flags)");
+    let column = headings.position(|it| it == "Origin requests in flags");
     let column = column.unwrap_or_else(|| panic!("{}", summary.to_text(&[])));
 
     for (row, expected) in table.rows.iter().zip([0.667, 0.095]) {

@@ -162,7 +162,7 @@ fn json_results_match_the_published_schema() {
             .run()
             .exits(code);
         let results = ran.json();
-        assert_eq!(results["version"], 3);
+        assert_eq!(results["version"], 4);
         assert!(
             results.get(field).is_some() && results["estimates"].as_array().unwrap().len() > 50,
             "{args}"

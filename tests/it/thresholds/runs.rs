@@ -29,7 +29,7 @@ fn summary(thresholds: &[&str], text: &str, code: i32) -> String {
 fn writes_that_miss_the_fault_are_untested() {
     let said = summary(&["error_rate == 0"], &with_rare_writes(), 3);
     assert!(
-        said.contains("write errors during the fault unknown"),
+        said.contains("write errors in the worst phase unknown"),
         "{said}"
     );
     assert!(said.contains("no such operation was measured"), "{said}");

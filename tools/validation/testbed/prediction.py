@@ -29,18 +29,41 @@ def lost_writes(edgelag, scenario, settings):
     shares = []
     for row in each_trial(edgelag, scenario, settings):
         if row["metric"] == "lost_writes" and row["phase"] == "*":
-            shares.append(float(row["value"]))
+            # With a scheduled fault, the value is a count, and `n` is the number of commits.
+            shares.append(float(row["value"]) / int(row["n"]))
     return shares
 
 
 def traffic(edgelag, scenario, settings, count):
-    """For each trial, edgelag's own value of each `CacheMetric` that is a rate of all reads."""
-    values = [{} for _ in range(count)]
+    """Returns edgelag's value of each `CacheMetric`, for each trial."""
+    rows = [[] for _ in range(count)]
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
-        is_rate_of_reads = row["op"] == "read" and row["stat"] == "rate"
-        if is_rate_of_reads and row["location"] == "*" and row["value"]:
-            metric_key = CacheMetric(row["metric"], row["phase"])
-            values[int(row["trial"])][metric_key] = float(row["value"])
+        if row["location"] == "*" and row["value"]:
+            rows[int(row["trial"])].append(row)
+    return [cache_metrics(trial_rows) for trial_rows in rows]
+
+
+def cache_metrics(rows):
+    """Pools one trial's rows over the periods that the testbed measures.
+
+    The testbed counts hits in the first tier over the whole trial, and its "after" includes the
+    recovery.
+    """
+    tiers = [row for row in rows if row["metric"] == "hit_ratio" and row["op"] != "read"]
+    first_tier = [row for row in tiers if row["op"] == tiers[0]["op"]]
+    hits = sum(float(row["value"]) * int(row["n"]) for row in first_tier)
+    values = {CacheMetric("hit_ratio", "*"): hits / sum(int(row["n"]) for row in first_tier)}
+
+    by_phase = {}
+    for row in rows:
+        if row["metric"] == "origin_requests":
+            phase = "after" if row["phase"] == "recovery" else row["phase"]
+            by_phase.setdefault(phase, []).append((int(row["n"]), float(row["value"])))
+
+    for phase, parts in by_phase.items():
+        requests = sum(count for count, _ in parts)
+        seconds = sum(count / rate for count, rate in parts if count)
+        values[CacheMetric("origin_requests", phase)] = requests / seconds if requests else 0.0
     return values
 
 

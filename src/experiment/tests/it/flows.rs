@@ -6,7 +6,9 @@ use edgelag_experiment::{
     self as experiment, CaseMetrics, Check, Doubt, Lack, MetricValue, Missing, Results, Scope,
     Status,
 };
-use edgelag_model::case::{FlowFailure, LocationFilter, MetricKey, MetricSelector, Period, Stat};
+use edgelag_model::case::{
+    FlowFailure, LocationFilter, MetricKey, MetricSelector, Period, Stage, Stat,
+};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 use edgelag_test_support::fixtures::flows::{CACHED_SITE, SIGNUP};
@@ -254,15 +256,10 @@ for = "20s"
 
     assert_eq!(run.number(MetricKey::FLOW_FAILURES), 1.0);
     assert_eq!(run.number(by_cause(FlowFailure::Error)), 1.0);
-    assert_eq!(in_period(Period::Before), 0.0);
-    assert_eq!(in_period(Period::After), 0.0);
-    assert_eq!(in_period(Period::WholeRun), 0.2);
+    assert_eq!(in_period(Period::stage(Stage::Before)), 0.0);
+    assert_eq!(in_period(Period::stage(Stage::After)), 0.0);
 
     assert_eq!(check("flow_failures < 50%", text).status, Status::Fail);
-    assert_eq!(
-        check(r#"flow_failures{during="*"} < 50%"#, text).status,
-        Status::Pass
-    );
 }
 
 #[test]

@@ -6,6 +6,7 @@ use serde::{Serialize, Serializer};
 
 use edgelag_base::Failure;
 
+use crate::cache::Tier;
 use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
@@ -22,6 +23,8 @@ pub enum OpLabel {
     AllWrites,
     /// One item of a bill.
     Cost(CostItem),
+    /// The requests to one cache tier.
+    Tier(Tier),
 }
 
 impl OpLabel {
@@ -33,7 +36,7 @@ impl OpLabel {
     /// Whether it includes the operations of `other`.
     pub fn includes(self, other: OpLabel) -> bool {
         match (self, other) {
-            (OpLabel::All, _) => true,
+            (OpLabel::All, _) => !matches!(other, OpLabel::Tier(_)),
             (OpLabel::AllWrites, OpLabel::Op(kind)) => kind != OpKind::Read,
             _ => self == other,
         }
@@ -46,6 +49,7 @@ impl OpLabel {
             OpLabel::Op(op) => op.name(),
             OpLabel::AllWrites => "all_writes",
             OpLabel::Cost(item) => item.name(),
+            OpLabel::Tier(tier) => tier.name(),
         }
     }
 }
@@ -79,6 +83,8 @@ edgelag_base::named! {
         P99_99 = "p99.99",
         /// The maximum.
         Max = "max",
+        /// The expected total for one incident.
+        PerIncident = "per_incident",
         /// A cost per month of 30 days.
         PerMonth = "per_month",
         /// Operations that timed out.
@@ -120,7 +126,11 @@ impl Stat {
 
     /// Whether it counts events, in all or for one cause, instead of summarizing values.
     pub fn is_rate(self) -> bool {
-        self.quantile().is_none() && !matches!(self, Stat::Mean | Stat::Max | Stat::PerMonth)
+        self.quantile().is_none()
+            && !matches!(
+                self,
+                Stat::Mean | Stat::Max | Stat::PerIncident | Stat::PerMonth
+            )
     }
 
     /// Whether it is the failure rate for a single cause.

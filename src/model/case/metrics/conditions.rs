@@ -7,16 +7,10 @@ pub enum Prerequisite {
     Nothing,
     /// A price.
     Price,
-    /// Faults that affect the namespace.
-    Faults,
-    /// Faults or traffic peaks anywhere in the case.
+    /// A scheduled fault, a peak, or a cold start anywhere in the case.
     Incidents,
     /// Caches of any tier.
     Caches,
-    /// Both local and edge caches.
-    EdgeBehindLocal,
-    /// Upper caches.
-    UpperTier,
     /// Caches or replicas that poll.
     Polling,
     /// Purges of edge caches.

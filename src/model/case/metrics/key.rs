@@ -4,7 +4,9 @@ use std::fmt;
 
 use edgelag_base::Failure;
 
-use super::{Better, Combine, Harm, METRICS, MetricDefinition, MetricName, OpLabel, Stat, Unit};
+use super::{
+    Better, Combine, Coverage, Harm, METRICS, MetricDefinition, MetricName, OpLabel, Stat, Unit,
+};
 use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
@@ -27,7 +29,9 @@ pub struct MetricKey {
 impl MetricKey {
     pub const STALE_RATE: Self = Self::rate(OpKind::Read, MetricName::StaleRate);
     pub const MAX_STALENESS: Self = Self::staleness(Stat::Max);
-    pub const LOST_WRITES: Self = Self::rate(OpKind::Write, MetricName::LostWrites);
+    pub const LOST_WRITES: Self =
+        Self::new(OpKind::Write, MetricName::LostWrites, Stat::PerIncident);
+    pub const LOST_WRITE_RATE: Self = Self::LOST_WRITES.with_stat(Stat::Rate);
     pub const LOST_UPDATES: Self = Self::rate(OpKind::Update, MetricName::LostUpdates);
 
     pub const READ_P50: Self = Self::read_latency(Stat::P50);
@@ -37,15 +41,15 @@ impl MetricKey {
 
     pub const READ_ERROR_RATE: Self = Self::rate(OpKind::Read, MetricName::ErrorRate);
     pub const WRITE_ERROR_RATE: Self = Self::READ_ERROR_RATE.with_op(OpLabel::AllWrites);
-    pub const DOWNTIME: Self = Self::for_all_ops(MetricName::LongestOutage, Stat::Max);
-    pub const RECOVERY: Self = Self::for_all_ops(MetricName::Recovery, Stat::Max);
-    pub const FAILED_AFTER: Self = Self::for_all_ops(MetricName::FailedAfter, Stat::Rate);
+    pub const DOWNTIME: Self = Self::for_all_ops(MetricName::LongestOutage, Stat::PerIncident);
+    pub const FAILED_REQUESTS: Self =
+        Self::for_all_ops(MetricName::FailedRequests, Stat::PerIncident);
+    pub const RECOVERY: Self = Self::for_all_ops(MetricName::Recovery, Stat::PerIncident);
 
     pub const THROUGHPUT: Self = Self::for_all_ops(MetricName::Throughput, Stat::Rate);
     pub const HIT_RATIO: Self = Self::rate(OpKind::Read, MetricName::HitRatio);
     pub const ORIGIN_REQUESTS: Self = Self::rate(OpKind::Read, MetricName::OriginRequests);
     pub const UTILIZATION: Self = Self::for_all_ops(MetricName::Utilization, Stat::Rate);
-    pub const PEAK_UTILIZATION: Self = Self::UTILIZATION.with_stat(Stat::Max);
     pub const MONTHLY_COST: Self = Self::for_all_ops(MetricName::Cost, Stat::PerMonth);
 
     pub const FLOW_FAILURES: Self = Self::for_all_ops(MetricName::FlowFailures, Stat::Rate);
@@ -63,7 +67,7 @@ impl MetricKey {
         Self::WRITE_P99,
         Self::HIT_RATIO,
         Self::ORIGIN_REQUESTS,
-        Self::PEAK_UTILIZATION,
+        Self::UTILIZATION,
         Self::MONTHLY_COST,
         Self::MAX_STALENESS,
     ];
@@ -84,8 +88,8 @@ impl MetricKey {
         }
     }
 
-    /// Creates a key for a group of operations. If the metric covers only one of them, the key names
-    /// that one, so `staleness` and `read.staleness` compare equal.
+    /// Creates a key for a group of operations. If the metric covers only one of them, the key
+    /// names that one, so `staleness` and `read.staleness` compare equal.
     pub fn for_group(op: OpLabel, name: MetricName, stat: Stat) -> Self {
         let key = Self { op, name, stat };
         match key.row_keys()[..] {
@@ -184,18 +188,14 @@ impl MetricKey {
     /// Returns the display name, such as `max staleness` or `read latency p99`.
     pub fn label(self) -> String {
         let subject = self.label_without_stat();
-        let is_implied = match self.name {
-            MetricName::Utilization | MetricName::LongestOutage | MetricName::Recovery => {
-                self.stat == Stat::Max
-            }
-            _ => self.stat == Stat::Rate || self.definition().stats_at(None) == [self.stat],
-        };
+        let is_implied = matches!(self.stat, Stat::Rate | Stat::PerIncident)
+            || self.definition().stats_at(None) == [self.stat];
 
         match self.stat {
             _ if is_implied => subject,
             Stat::Rate | Stat::Mean => format!("mean {subject}"),
             Stat::Max => format!("max {subject}"),
-            cause if cause.is_cause() => format!("{subject} ({})", cause.label()),
+            cause if cause.is_cause() => format!("{subject} due to {}", cause.label()),
             percentile => format!("{subject} {percentile}"),
         }
     }
@@ -207,8 +207,12 @@ impl MetricKey {
 
         match self.op {
             OpLabel::All => label.to_owned(),
-            OpLabel::Cost(item) => format!("{label} ({})", item.name().replace('_', " ")),
+            OpLabel::Cost(item) => format!("{label} of {}", item.name().replace('_', " ")),
+            OpLabel::Tier(tier) => format!("{} {label}", tier.name()),
             OpLabel::AllWrites => format!("write {label}"),
+            OpLabel::Op(kind) if self.name == MetricName::FailedRequests => {
+                format!("failed {}s", kind.name())
+            }
             OpLabel::Op(_) if self.op == ops[0] && !covers_reads_and_writes => label.to_owned(),
             OpLabel::Op(kind) => format!("{} {label}", kind.name()),
         }
@@ -217,7 +221,7 @@ impl MetricKey {
     /// Returns the level at which a summary reports this metric unprompted, if there is one.
     pub fn harm(self) -> Option<Harm> {
         // The total is at least as high as any one cause, so reporting both would be redundant.
-        if self.stat.is_cause() || self == Self::UTILIZATION {
+        if self.stat.is_cause() {
             return None;
         }
         self.definition().harm
@@ -238,38 +242,21 @@ impl MetricKey {
         self.definition().better
     }
 
-    /// Returns true if a case with a fault or peak reports this metric during that incident.
-    pub fn is_taken_during_incidents(self) -> bool {
-        self.has_phases() && self.is_diluted_by_calm() && self != Self::PEAK_UTILIZATION
-    }
-
     pub fn is_additive(self) -> bool {
         self.definition().combine == Combine::Sum
     }
 
-    /// Returns true for averages and percentiles over time.
-    pub fn is_diluted_by_calm(self) -> bool {
-        let covers_whole_run = matches!(
-            self.name,
-            MetricName::Cost
-                | MetricName::LostWrites
-                | MetricName::IncrementsKept
-                | MetricName::OriginPeak
-                | MetricName::OriginSurge
-                | MetricName::Recovered
-                | MetricName::Recovery
-                | MetricName::FailedAfter
-                | MetricName::LongestOutage
-        );
-        !covers_whole_run && !self.is_maximum()
+    pub fn coverage(self) -> Coverage {
+        match self.stat {
+            Stat::PerIncident => Coverage::Incident,
+            _ => self.definition().coverage,
+        }
     }
 
-    pub fn has_phases(self) -> bool {
-        self == Self::PEAK_UTILIZATION || self.definition().in_phases.contains(&self.stat)
-    }
-
-    pub fn has_phases_at_locations(self) -> bool {
-        self.has_phases() && self.definition().has_phases_at_locations
+    /// Returns true if the key has no value for the whole run once a case has incidents. A maximum
+    /// does have one, because calm time can't dilute it.
+    pub fn is_time_average(self) -> bool {
+        matches!(self.coverage(), Coverage::Phase | Coverage::SteadyCase) && !self.is_maximum()
     }
 
     /// Returns true if the metric describes flows, which can span namespaces.
@@ -283,7 +270,7 @@ impl MetricKey {
 
     /// Returns true for an observed maximum, which has no confidence interval.
     pub fn is_maximum(self) -> bool {
-        self != Self::PEAK_UTILIZATION && self.stat == Stat::Max
+        self.stat == Stat::Max
     }
 
     /// Returns true if the metric describes a location's servers or link.
@@ -299,19 +286,25 @@ impl fmt::Display for MetricKey {
         match op {
             OpLabel::READ if name == MetricName::Latency => write!(f, "read"),
             OpLabel::AllWrites if name == MetricName::Latency => write!(f, "write"),
-            _ if op == OpLabel::All || ops.len() == 1 || *self == Self::STALE_RATE => {
+            _ if op == OpLabel::All
+                || ops.len() == 1
+                || matches!(*self, Self::STALE_RATE | Self::HIT_RATIO) =>
+            {
                 write!(f, "{name}")
             }
             OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => write!(f, "{op}.{name}"),
             OpLabel::AllWrites => write!(f, "write.{name}"),
+            OpLabel::Tier(_) => write!(f, "{name}{{tier={op}}}"),
             // The `write` prefix includes updates, so it's exact only if they have no rows.
             OpLabel::WRITE if !ops.contains(&OpLabel::UPDATE) => write!(f, "write.{name}"),
             _ => write!(f, "{name}{{op={op}}}"),
         }?;
 
         let needs_stat = match name {
-            MetricName::Latency | MetricName::FlowTime | MetricName::Staleness => true,
-            MetricName::Utilization => stat != Stat::Max,
+            MetricName::Latency
+            | MetricName::FlowTime
+            | MetricName::Staleness
+            | MetricName::TVisibility => true,
             _ => stat != self.definition().default_stat(None),
         };
         if needs_stat {
@@ -332,6 +325,10 @@ fn main_keys(metric: &MetricDefinition) -> Vec<MetricKey> {
     stats.retain(|stat| metric.stats_at(None).contains(stat));
     if !stats.contains(&metric.default_stat(None)) {
         stats.insert(0, metric.default_stat(None));
+    }
+
+    if metric.id == MetricName::LostWrites {
+        stats.push(Stat::Rate);
     }
 
     let mut keys = Vec::new();

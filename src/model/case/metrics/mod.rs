@@ -4,14 +4,29 @@
 mod columns;
 mod conditions;
 mod key;
-mod row_selection;
 mod table;
 
 pub use columns::{OpLabel, Stat, Unit};
 pub use conditions::{Prerequisite, TestedBy};
 pub use key::{MetricKey, WRITE_KINDS};
-pub use row_selection::{EACH_LOCATION, RowSelection};
 pub use table::{METRICS, MetricName};
+
+/// The `location` label that selects every location separately.
+pub const EACH_LOCATION: &str = "each";
+
+/// The time that a metric's values describe.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Coverage {
+    /// Each phase has its own value, because an average across phases would depend on the trial
+    /// length.
+    Phase,
+    /// Each incident has one value, which includes its recovery.
+    Incident,
+    /// The case has one value.
+    Case,
+    /// The value is known only at the end of a trial, so a case with incidents has none.
+    SteadyCase,
+}
 
 /// Whether lower or higher values of a metric are better.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -96,10 +111,7 @@ pub struct MetricDefinition {
     pub stats: &'static [Stat],
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [Stat],
-    /// Statistics before, during and after incidents; empty if it covers only the whole run.
-    pub in_phases: &'static [Stat],
-    /// Whether each location has these statistics, too.
-    pub has_phases_at_locations: bool,
+    pub coverage: Coverage,
     /// Operations that it is reported for. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
     pub combine: Combine,
@@ -143,6 +155,7 @@ impl MetricDefinition {
             Unit::Bytes => "0 B or more",
             Unit::BytesPerSecond => "0 B/s or more",
             Unit::Dollars => "$0 or more",
+            Unit::Share if self.id == MetricName::Utilization => "0 or more",
             Unit::Share => "0 to 1",
             Unit::Count => "0 or more",
         }

@@ -7,15 +7,17 @@
 use std::fmt;
 
 use super::Independent::{Bursts, Changes, Fetches, Operations, Trials, Writes};
-use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerMonth, Rate};
+use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerIncident, PerMonth, Rate};
 use super::{
-    Better, Combine, Harm, Independent, MetricDefinition, OpLabel, Prerequisite, Stat, TestedBy,
-    Unit,
+    Better, Combine, Coverage, Harm, Independent, MetricDefinition, OpLabel, Prerequisite, Stat,
+    TestedBy, Unit,
 };
+use crate::cache::Tier;
 use crate::price::CostItem;
 
 // Statistics. The first one of a list is the default in thresholds.
 const RATE: &[Stat] = &[Rate];
+const PER_INCIDENT: &[Stat] = &[PerIncident];
 const MEAN: &[Stat] = &[Mean];
 const STALE_TIMES: &[Stat] = &[Max, Mean, P50, P90, P95, P99, P99_9];
 const LATENCIES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, P99_99, Max];
@@ -41,9 +43,6 @@ const FLOW_FAILURES: &[Stat] = &[
     Stat::Error,
 ];
 
-/// No means, because they would cover only the trials that recovered.
-const RECOVERIES: &[Stat] = &[P50, P90, Max];
-
 // Operations.
 const ANY: &[OpLabel] = &[
     OpLabel::READ,
@@ -63,6 +62,12 @@ const WRITE: &[OpLabel] = &[OpLabel::WRITE];
 const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
 const READING: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
 const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
+const READ_OR_TIER: &[OpLabel] = &[
+    OpLabel::READ,
+    OpLabel::Tier(Tier::Local),
+    OpLabel::Tier(Tier::Edge),
+    OpLabel::Tier(Tier::Upper),
+];
 const SITE: &[OpLabel] = &[OpLabel::All];
 
 /// In the rows of costs, the column for the operation holds the item of the bill instead.
@@ -90,8 +95,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> Metric
         unit,
         stats: &[],
         at_locations: &[],
-        in_phases: &[],
-        has_phases_at_locations: false,
+        coverage: Coverage::Phase,
         ops: &[],
         combine: Combine::Worst,
         better: Better::Neither,
@@ -199,17 +203,8 @@ impl MetricDefinition {
         }
     }
 
-    /// Sets the statistics before, during and after incidents.
-    const fn in_phases(self, in_phases: &'static [Stat]) -> MetricDefinition {
-        MetricDefinition { in_phases, ..self }
-    }
-
-    /// The same for each location, too.
-    const fn in_phases_at_locations(self, stats: &'static [Stat]) -> MetricDefinition {
-        MetricDefinition {
-            has_phases_at_locations: true,
-            ..self.in_phases(stats)
-        }
+    const fn coverage(self, coverage: Coverage) -> MetricDefinition {
+        MetricDefinition { coverage, ..self }
     }
 
     const fn combine(self, combine: Combine) -> MetricDefinition {
@@ -333,7 +328,6 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .combine(Combine::Pooled)
-        .in_phases_at_locations(ERRORS)
         .harm(Harm::OnePercent),
 
     Retries = of_failures("retries", Count, MEAN, ANY)
@@ -356,7 +350,6 @@ metrics! {
         .tested_by(AnyTraffic)
         .combine(Combine::Sum)
         .counts_traffic()
-        .in_phases_at_locations(RATE)
         .more_is_better(),
 
     StaleRate = of_anomalies("stale_rate", Share, RATE, READING)
@@ -366,15 +359,13 @@ metrics! {
              started"
         )
         .requires(Nothing)
-        .tested_by(Writes)
-        .in_phases_at_locations(RATE),
+        .tested_by(Writes),
 
     NotFound = all_locations_only("not_found", Share, RATE, READ)
         .labeled("not-found reads")
         .means("Share of successful reads that found no value")
         .requires(Nothing)
         .tested_by(AnyTraffic)
-        .in_phases(RATE)
         .independent_events(Writes)
         .harm(Harm::OnePercent),
 
@@ -410,7 +401,6 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .combine(Combine::Pooled)
-        .in_phases(LATENCIES)
         .at_locations(LATENCIES_OF_A_LOCATION)
         .less_is_better(),
 
@@ -432,11 +422,11 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic),
 
-    HitRatio = all_and_each_location("hit_ratio", Share, RATE, READ)
+    HitRatio = all_and_each_location("hit_ratio", Share, RATE, READ_OR_TIER)
         .labeled("hit ratio")
         .means(
-            "Share of reads that hit the first cache tier: the local caches, \
-             or else the edge caches"
+            "Fraction of all reads, including failed ones, that any cache served. With the label \
+             `tier`, the fraction of the requests to that tier that were hits"
         )
         .requires(Caches)
         .tested_by(AnyTraffic)
@@ -451,24 +441,6 @@ metrics! {
         .tested_by(AnyTraffic)
         .independent_events(Fetches),
 
-    EdgeHitRatio = all_and_each_location("edge_hit_ratio", Share, RATE, READ)
-        .labeled("edge hit ratio")
-        .means("Share of local cache misses that hit an edge cache")
-        .requires(EdgeBehindLocal)
-        .tested_by(AnyTraffic)
-        .counts_traffic()
-        .independent_events(Fetches)
-        .more_is_better(),
-
-    UpperHitRatio = all_and_each_location("upper_hit_ratio", Share, RATE, READ)
-        .labeled("upper-tier hit ratio")
-        .means("Share of upper-tier requests that were hits")
-        .requires(UpperTier)
-        .tested_by(AnyTraffic)
-        .counts_traffic()
-        .independent_events(Fetches)
-        .more_is_better(),
-
     OriginRequests = all_and_each_location("origin_requests", PerSecond, RATE, READ)
         .labeled("origin requests")
         .means("Reads that reached the replicas, per second")
@@ -476,17 +448,6 @@ metrics! {
         .tested_by(AnyTraffic)
         .combine(Combine::Sum)
         .counts_traffic()
-        .in_phases(RATE)
-        .less_is_better(),
-
-    OriginPeak = all_locations_only("origin_peak", PerSecond, RATE, READ)
-        .labeled("peak origin requests")
-        .means(
-            "Reads that reached the replicas in the busiest of 60 equal parts of a trial, per \
-             second"
-        )
-        .requires(Nothing)
-        .tested_by(AnyTraffic)
         .less_is_better(),
 
     OriginBytes = all_and_each_location("origin_bytes", BytesPerSecond, RATE, READ)
@@ -597,6 +558,7 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(AnyTraffic)
+        .coverage(Coverage::SteadyCase)
         .independent_events(Writes)
         .more_is_better(),
 
@@ -611,14 +573,15 @@ metrics! {
         .independent_events(Writes)
         .less_is_better(),
 
-    LostWrites = all_locations_only("lost_writes", Share, RATE, WRITE)
+    LostWrites = all_locations_only("lost_writes", Count, &[PerIncident, Rate], WRITE)
         .labeled("lost writes")
         .means(
-            "Share of committed writes missing from the surviving history, because a disk was \
-             lost, a backup without them was promoted, or clock skew discarded them"
+            "Number of acknowledged writes that an incident loses (the RPO) through a lost disk, a \
+             failover, or clock skew. Without incidents, `rate` is the fraction that is lost"
         )
         .requires(WriteLoss)
         .tested_by(Hazards)
+        .coverage(Coverage::SteadyCase)
         .independent_events(Bursts)
         .harm(Harm::Any),
 
@@ -642,9 +605,13 @@ metrics! {
 
     Cost = all_locations_only("cost", Dollars, &[PerMonth], COST_PARTS)
         .labeled("monthly cost")
-        .means("Cost of 30 days at the measured load")
+        .means(
+            "Cost of 30 days of normal traffic, unaffected by scheduled faults, peaks, and cold \
+             starts"
+        )
         .requires(Price)
         .tested_by(AnyTraffic)
+        .coverage(Coverage::Case)
         .combine(Combine::Sum)
         .counts_traffic()
         .less_is_better(),
@@ -670,6 +637,7 @@ metrics! {
         .means("Entries that edge caches can still serve at the end of a trial")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
+        .coverage(Coverage::Case)
         .counts_traffic(),
 
     CacheBytes = all_and_each_location("cache_bytes", Bytes, MEAN, SITE)
@@ -677,68 +645,46 @@ metrics! {
         .means("Bytes that edge caches can still serve at the end of a trial")
         .requires(BoundedCaches)
         .tested_by(AnyTraffic)
+        .coverage(Coverage::Case)
         .counts_traffic(),
 
-    Recovered = all_locations_only("recovered", Share, RATE, SITE)
-        .labeled("recovered faults")
-        .means(
-            "Share of assessed faults after which errors, stale reads, latency and origin \
-             requests returned to pre-fault levels"
-        )
-        .requires(Faults)
-        .tested_by(AnyTraffic)
-        .more_is_better(),
-
-    Recovery = all_locations_only("recovery", Seconds, RECOVERIES, SITE)
+    Recovery = all_locations_only("recovery", Seconds, PER_INCIDENT, SITE)
         .labeled("recovery time")
         .means(
-            "Time from the end of a fault until errors, stale reads, latency and origin requests \
-             return to pre-fault levels; `inf` if they did not"
-        )
-        .requires(Faults)
-        .tested_by(AnyTraffic)
-        .less_is_better(),
-
-    OriginSurge = all_locations_only("origin_surge", Count, MEAN, SITE)
-        .labeled("origin surge")
-        .means(
-            "Peak requests to the replicas after a fault, divided by the peak before it; 1 means \
-             no effect"
-        )
-        .requires(Faults)
-        .tested_by(AnyTraffic)
-        .less_is_better(),
-
-    FailedAfter = all_locations_only("failed_after", Share, RATE, SITE)
-        .labeled("lasting errors")
-        .means(
-            "Share of operations that failed in the second half of the time after the last fault \
-             or peak"
-        )
-        .requires(Incidents)
-        .tested_by(AnyTraffic)
-        .independent_events(Operations)
-        .harm(Harm::OnePercent),
-
-    LongestOutage = all_locations_only("longest_outage", Seconds, &[Max, P50], READ_OR_WRITE)
-        .labeled("longest outage")
-        .means(
-            "Longest time that a location's clients got no response; only with \
-             faults or peaks"
+            "Time from the end of an incident until errors, stale reads, backlog, and origin load \
+             are back at their baseline; `inf` if the trial ends first"
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
         .less_is_better(),
 
-    Utilization = of_sites("utilization", Share, &[Rate, Max])
+    LongestOutage = all_and_each_location("longest_outage", Seconds, PER_INCIDENT, READ_OR_WRITE)
+        .labeled("downtime")
+        .means(
+            "Downtime (the RTO): time in which an incident makes over 5% of the reads, or of the \
+             writes, fail or take over 1 s, at the worst location"
+        )
+        .requires(Incidents)
+        .tested_by(AnyTraffic)
+        .less_is_better(),
+
+    FailedRequests = all_locations_only("failed_requests", Count, PER_INCIDENT, READ_OR_WRITE)
+        .labeled("failed requests")
+        .means("Number of requests that fail for good during an incident and its recovery")
+        .requires(Incidents)
+        .tested_by(AnyTraffic)
+        .combine(Combine::Sum)
+        .less_is_better(),
+
+    Utilization = of_sites("utilization", Share, RATE)
         .labeled("utilization")
         .means(
-            "Share of time that a location's servers were busy; `max` covers their busiest period"
+            "Expected load on the servers in their busiest minute, without background catch-up. A \
+             sustained backlog counts as 100%, and higher values are demand over capacity"
         )
         .requires(Servers)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .in_phases_at_locations(RATE)
         .harm(Harm::Saturation),
 
     QueueWait = of_sites("queue_wait", Seconds, &[Mean, P50, P99])
@@ -780,7 +726,6 @@ metrics! {
         .requires(FlowFailures)
         .tested_by(AnyTraffic)
         .at_locations(FLOW_FAILURES)
-        .in_phases(FLOW_FAILURES)
         .independent_events(Changes)
         .harm(Harm::OnePercent),
 
@@ -811,5 +756,6 @@ metrics! {
         .labeled("flow changes")
         .means("Changes per second that could have caused a flow to fail; `n` is their number")
         .requires(FlowChanges)
-        .tested_by(AnyTraffic),
+        .tested_by(AnyTraffic)
+        .coverage(Coverage::Case),
 }

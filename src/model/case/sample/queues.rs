@@ -98,6 +98,11 @@ pub enum Reach {
 impl UnknownQueue {
     /// Whether the true value of a measure may differ from that of the sample.
     pub fn affects(&self, measure: MetricKey) -> bool {
+        // Demand is known without simulating the queue.
+        if self.reach == Reach::Overload && measure == MetricKey::UTILIZATION {
+            return false;
+        }
+
         self.reach != Reach::Timing
             || !measure.definition().counts_traffic
             || measure.stat == Stat::Max

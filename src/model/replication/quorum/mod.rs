@@ -142,6 +142,11 @@ impl Quorum {
         })
     }
 
+    /// Returns true if stand-ins can replace home replicas, so that quorums need not overlap.
+    pub fn is_sloppy(&self) -> bool {
+        self.pool.sloppy
+    }
+
     /// N, R and W; `None` if responses count by region, so that no single number describes them.
     pub fn sizes(&self) -> Option<QuorumSizes> {
         self.pool.regions.is_none().then(|| self.sizes_in_scope())

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use itertools::Itertools;
 
 use edgelag_experiment::{CurvePoint, Curves};
-use edgelag_model::case::{MetricKey, MetricSelector, Period, Stat};
+use edgelag_model::case::{MetricKey, MetricSelector, Period, Phase, Stage, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_scenario::text::escape;
 use edgelag_stats::Estimate;
@@ -139,7 +139,7 @@ pub(super) fn latency(source: &Source) -> Option<Chart> {
 fn overlaid<'a>(source: &Source<'a>, metric: MetricKey) -> Vec<Overlaid<'a>> {
     let mut all = Vec::new();
     for case in source.few_cases(MAX_SERIES) {
-        let worst = source.curves_behind(case, whole_run(metric));
+        let worst = source.curves_behind(case, as_plotted(source, case, metric));
         let mut namespaces = Vec::from_iter(worst);
         if source.run.is_single() {
             let all = source.results(case).curves;
@@ -147,7 +147,8 @@ fn overlaid<'a>(source: &Source<'a>, metric: MetricKey) -> Vec<Overlaid<'a>> {
                 .iter()
                 .position(|it| worst.is_some_and(|worst| worst.namespace == it.namespace));
             let shown = spread(all.len(), MAX_SERIES, worst).into_iter();
-            let selections = shown.map(|it| whole_run(metric).in_namespace(&all[it].namespace));
+            let selections =
+                shown.map(|it| as_plotted(source, case, metric).in_namespace(&all[it].namespace));
             namespaces = selections
                 .filter_map(|it| source.curves_behind(case, it))
                 .collect();
@@ -165,7 +166,7 @@ fn overlaid<'a>(source: &Source<'a>, metric: MetricKey) -> Vec<Overlaid<'a>> {
 
 impl Overlaid<'_> {
     fn text(&self, source: &Source, metric: MetricKey) -> Option<String> {
-        let selection = whole_run(metric).in_namespace(&self.curves.namespace);
+        let selection = as_plotted(source, self.case, metric).in_namespace(&self.curves.namespace);
         let value = source.get(self.case, selection)?;
         Some(source.run.text_without_interval(metric, &value))
     }
@@ -202,17 +203,28 @@ impl Overlaid<'_> {
     }
 }
 
-/// Distributions cover all times, even if the table has those of a fault.
-fn whole_run(metric: MetricKey) -> MetricSelector {
-    MetricSelector::new(metric).in_period(Period::WholeRun)
+/// Selects a metric in the time that the curves of a case cover.
+fn as_plotted(source: &Source, case: usize, metric: MetricKey) -> MetricSelector {
+    let phase = source
+        .results(case)
+        .curves
+        .first()
+        .and_then(|curves| curves.phase.clone());
+    MetricSelector::new(metric).in_period(phase.map_or(Period::Normal, Period::Phase))
+}
+
+/// Names that time, such as `, during the fault`. Empty without incidents.
+fn plotted_time(source: &Source) -> String {
+    let incidents = &source.run.incidents;
+    if incidents.are_timed() {
+        format!(", {}", incidents.when(&Phase::for_all(Stage::During)))
+    } else {
+        String::new()
+    }
 }
 
 fn subtitle(source: &Source, what: &str, all: &[Overlaid]) -> String {
-    let when = if source.run.incidents.are_timed() {
-        ", over the whole run"
-    } else {
-        ""
-    };
+    let when = plotted_time(source);
     source.subtitle(&[&format!("{what}{when}.")], all.len())
 }
 
@@ -264,7 +276,7 @@ pub(super) fn causes(source: &Source) -> Option<Chart> {
     Some(Chart {
         name: CAUSES.to_owned(),
         title,
-        subtitle: "Share of all stale reads in the run.".to_owned(),
+        subtitle: format!("Share of all stale reads{}.", plotted_time(source)),
         plot: Plot::Bars(Bars {
             tone: Tone::Old,
             bars: bars.collect(),

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::{CaseResults, MetricValue, are_different};
 use edgelag_model::case::{
-    Incident, IncidentKind, LocationFilter, MetricKey, MetricSelector, Namespace, Period, Stat,
-    Timing,
+    Incident, IncidentKind, LocationFilter, MetricKey, MetricSelector, Namespace, Period, Phase,
+    Stage, Stat, Timing,
 };
 use edgelag_model::faults::FaultKind;
 use edgelag_scenario::text::escape;
@@ -104,8 +104,7 @@ pub(super) fn impacts(source: &Source) -> Vec<Impact> {
     for candidate in source.few_cases(MAX_FACETS) {
         for &results in &source.run.candidate(candidate).cases {
             for fault in results.case.incidents() {
-                let (IncidentKind::Fault(kind), Timing::Fixed(_)) = (fault.kind, &fault.timing)
-                else {
+                let IncidentKind::Fault(kind) = fault.kind else {
                     continue;
                 };
 
@@ -178,8 +177,11 @@ fn impact(source: &Source, title: &str, exposures: &[Exposure]) -> Impact {
         }
     });
 
-    let period = Period::Incident(exposures[0].fault.name.clone());
-    let mut when = capitalized(&source.run.incidents.when(&period).unwrap_or_default());
+    let phase = Phase {
+        incident: Some(exposures[0].fault.name.clone()),
+        stage: Stage::During,
+    };
+    let mut when = capitalized(&source.run.incidents.when(&phase));
     let concurrent = exposures[0].concurrent_incidents();
     if !concurrent.is_empty() {
         when += &format!(", which overlaps with {}", list(&concurrent));
@@ -266,7 +268,11 @@ impl Exposure<'_> {
     }
 
     fn during(&self) -> Period {
-        Period::Incident(self.fault.name.clone())
+        if self.fault.timing == Timing::Constant {
+            Period::Normal
+        } else {
+            Period::during(&self.fault.name)
+        }
     }
 
     /// The value of some locations together.
@@ -277,9 +283,6 @@ impl Exposure<'_> {
         period: Period,
     ) -> Option<MetricValue> {
         let overall = self.selection(metric, period);
-        if LATENCIES.contains(&metric) {
-            return self.results.mean_latency_at(&overall, locations);
-        }
         let side = LocationFilter::Side(locations.to_vec());
         self.results.metrics().get(overall.at_locations(side)).ok()
     }
@@ -333,7 +336,7 @@ impl Exposure<'_> {
             1.0
         };
 
-        let rise = match self.value(metric, &here, Period::Before) {
+        let rise = match self.value(metric, &here, Period::stage(Stage::Before)) {
             Some(before) => Rise {
                 amount: (during.value() - before.value()) / whole,
                 is_clear: are_different(metric, &before, &during),
@@ -362,7 +365,7 @@ impl Exposure<'_> {
     }
 
     fn latency(&self, source: &Source, metric: MetricKey, locations: &[String]) -> Option<String> {
-        let before = self.value(metric, locations, Period::Before);
+        let before = self.value(metric, locations, Period::stage(Stage::Before));
         let during = self.value(metric, locations, self.during())?;
         let both = before.iter().chain([&during]);
         Some(

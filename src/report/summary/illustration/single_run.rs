@@ -4,10 +4,8 @@ use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_experiment::Scope;
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{MetricKey, MetricName};
-use edgelag_model::workload::OpKind;
+use edgelag_model::case::{MetricKey, MetricSelector, OpLabel, Period};
 
 use super::source::Source;
 use crate::charts::values::Value;
@@ -58,7 +56,7 @@ pub(crate) struct Stop {
     pub(crate) details: String,
 }
 
-/// The requests that reach a stop, on average over the whole run.
+/// The requests that reach a stop, in normal operation.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Hop {
     pub(crate) per_second: f64,
@@ -106,14 +104,15 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     let results = source.results(0);
     let case = results.case;
     let namespace = &case.namespaces[index];
-    let scope = Scope::for_namespace(&namespace.name);
     let estimate = |metric| {
-        Some(
-            results
-                .summary
-                .get(&scope, MetricKey::rate(OpKind::Read, metric))?
-                .estimate,
-        )
+        let selector = MetricSelector::new(metric)
+            .in_namespace(&namespace.name)
+            .in_period(Period::Normal);
+        results
+            .metrics()
+            .get(selector)
+            .ok()
+            .map(|value| value.estimate)
     };
     let hop = |per_second: f64, noun: &str, to: Stop| Hop {
         per_second,
@@ -121,22 +120,13 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
         to,
     };
 
-    // Caches count only the reads that succeed, while the origin counts all requests.
-    let has_errors = estimate(MetricName::ErrorRate)
-        .is_some_and(|it| it.value >= MetricKey::READ_ERROR_RATE.floor());
-    let read = if has_errors {
-        "successful read"
-    } else {
-        "read"
-    };
+    // Counts become rates through the time that all trials measured together.
+    let throughput = estimate(MetricKey::THROUGHPUT).filter(|rate| rate.value > 0.0)?;
+    let seconds = throughput.n as f64 / throughput.value;
 
     let mut hops = Vec::new();
     for tier in Tier::ALL {
-        let metric = match tier {
-            Tier::Upper => MetricName::UpperHitRatio,
-            Tier::Edge if namespace.local.is_some() => MetricName::EdgeHitRatio,
-            Tier::Edge | Tier::Local => MetricName::HitRatio,
-        };
+        let metric = MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier));
         let Some((rules, hit_ratio)) = namespace.tier(tier).zip(estimate(metric)) else {
             continue;
         };
@@ -149,8 +139,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
                 percent(hit_ratio.value)
             ),
         };
-        let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(hit_ratio.trials);
-        hops.push(hop(hit_ratio.n as f64 / seconds, read, cache));
+        hops.push(hop(hit_ratio.n as f64 / seconds, "read", cache));
     }
 
     let copies = namespace.policy.copies_per_key(&namespace.placement);
@@ -163,7 +152,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     } else {
         "origin request"
     };
-    let mut to_origin = hop(estimate(MetricName::OriginRequests)?.value, noun, replicas);
+    let mut to_origin = hop(estimate(MetricKey::ORIGIN_REQUESTS)?.value, noun, replicas);
     // These are no reads, so the origin can get more requests than the last cache does.
     if namespace.tiers().any(|it| {
         it.refresh_ahead.max(it.stale_while_revalidate) > Duration::ZERO

@@ -167,15 +167,13 @@ impl<'a> Source<'a> {
         capitalized(&self.run.title(selection, None))
     }
 
-    /// The name of a metric whose values are those of single locations. Some of these cover the
-    /// whole run even if the table has the values during a fault.
+    /// The name of a metric whose values are those of single locations.
     pub(super) fn title_by_location(&self, selection: &MetricSelector) -> String {
         let run = self.run;
         let title =
             self.label_across_namespaces(&selection.clone().at_locations(LocationFilter::Together));
         match run.when(&selection.clone().at_locations(LocationFilter::Each), None) {
             Some(when) => format!("{title} {when}"),
-            None if run.incidents.are_timed() => format!("{title} over the whole run"),
             None => title,
         }
     }

@@ -5,7 +5,7 @@ use std::ops::Add;
 use itertools::Itertools;
 
 use edgelag_experiment::{TimelineMetric, TimelinePoint};
-use edgelag_model::case::{Case, MetricKey, Period, Timing};
+use edgelag_model::case::{Case, Incident, MetricKey, Phase, Stage};
 
 use super::source::Source;
 use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
@@ -33,7 +33,7 @@ const SHARES: [Tracked; 3] = [
 
 /// What the second timeline may show, the most telling first.
 const LOADS: [Tracked; 3] = [
-    (MetricKey::PEAK_UTILIZATION, TimelineMetric::Utilization),
+    (MetricKey::UTILIZATION, TimelineMetric::Utilization),
     (MetricKey::ORIGIN_REQUESTS, TimelineMetric::OriginRequests),
     (MetricKey::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
@@ -59,7 +59,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         .into_iter()
         .filter(|&it| in_any_case(it, |_, highest| highest > 0.0))
         .collect_vec();
-    if source.run.incidents.have_peaks()
+    if source.run.incidents.add_load()
         || shares.iter().all(|&(it, _)| it == MetricKey::STALE_RATE)
         || source.run.is_single()
     {
@@ -68,7 +68,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         charts.extend(load.map(|it| chart(source, LOAD, &cases, &[it])));
     }
     if !shares.is_empty() {
-        let position = if source.run.incidents.have_peaks() {
+        let position = if source.run.incidents.add_load() {
             charts.len()
         } else {
             0
@@ -82,7 +82,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
 fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> Chart {
     let subjects = metrics.iter().rev().map(|&(metric, _)| match metric {
         MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE => "errors".to_owned(),
-        MetricKey::PEAK_UTILIZATION => "utilization of the busiest servers".to_owned(),
+        MetricKey::UTILIZATION => "utilization of the busiest servers".to_owned(),
         MetricKey::ORIGIN_REQUESTS => "origin requests per second".to_owned(),
         _ => metric.label(),
     });
@@ -113,12 +113,15 @@ fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> C
 }
 
 fn subtitle(source: &Source, cases: &[usize]) -> String {
-    let when = source
-        .run
-        .incidents
-        .when(&Period::During)
-        .unwrap_or_default();
-    let mut text = format!("Across all locations; shaded {when}.");
+    let when = source.run.incidents.when(&Phase::for_all(Stage::During));
+    let is_shaded = cases
+        .iter()
+        .any(|&case| !incident_times(source.case(case)).is_empty());
+    let mut text = if is_shaded {
+        format!("Across all locations; shaded {when}.")
+    } else {
+        "Across all locations.".to_owned()
+    };
 
     let first_point = |&case: &usize| source.results(case).curves.first()?.timeline.first();
     let intervals = cases
@@ -166,11 +169,11 @@ fn facet(source: &Source, case: usize, metrics: &[Tracked]) -> Facet {
 
 /// The start and the end of each fault and peak at a fixed time, in seconds.
 fn incident_times(case: &Case) -> Vec<(f64, f64)> {
-    let periods = case.incidents().into_iter().flat_map(|it| match it.timing {
-        Timing::Fixed(periods) => periods,
-        Timing::Random => Vec::new(),
-    });
-    periods
+    let incidents = case.timed_incidents();
+    incidents
+        .iter()
+        .flat_map(Incident::periods)
+        .filter(|period| !period.is_empty())
         .unique()
         .map(|it| (it.start.as_secs_f64(), it.end.as_secs_f64()))
         .collect()

@@ -14,9 +14,7 @@ fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
     let results = Results::new(&outcomes);
     let report = Bundle::new(sample.scenario(), &results).report();
     let mut files = report.tables();
-    files.retain(|(name, _)| {
-        has_extension(name, "csv") && name != "faults.csv" && name != "recovery.csv"
-    });
+    files.retain(|(name, _)| has_extension(name, "csv") && name != "faults.csv");
     files
 }
 

@@ -105,8 +105,7 @@ pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns of peaks that are not measured from their start, that leave some clients unchanged, or
-/// that distort the monthly costs.
+/// Warns of peaks that start during the warm-up, or that leave some clients unchanged.
 pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     let Some(first) = case.peaks.first() else {
         return Vec::new();
@@ -139,16 +138,6 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
         }
     }
 
-    if case.namespaces.iter().any(is_billed_by_use) {
-        let measured = case.duration.since(case.warmup);
-        warnings.push(Warning {
-            subject: "costs of peaks".to_owned(),
-            text: format!(
-                "monthly costs assume that the peak recurs every {measured}; for a typical month, \
-                 add --set peak=off"
-            ),
-        });
-    }
     warnings
 }
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use edgelag_base::math::normalize_zero;
 use edgelag_base::{Bytes, Duration, Problem, Rate};
-use edgelag_model::case::{Operator, Unit};
+use edgelag_model::case::{MetricKey, Operator, Unit};
 
 use crate::resolve::thresholds::subject::ThresholdSubject;
 use crate::resolve::thresholds::syntax::{Lexeme, Scanner, ThresholdError};
@@ -91,6 +91,7 @@ fn check_inequality(
     let (side, outcome) = match operator {
         Operator::Less if limit == 0.0 => ("below", "fails"),
         Operator::GreaterOrEqual if limit == 0.0 => ("below", "passes"),
+        _ if subject.selections[0].metric == MetricKey::UTILIZATION => return Ok(()),
         Operator::Greater if is_maximum(limit, subject) => ("above", "fails"),
         Operator::LessOrEqual if is_maximum(limit, subject) => ("above", "passes"),
         _ => return Ok(()),

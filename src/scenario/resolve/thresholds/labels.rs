@@ -1,8 +1,8 @@
 //! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
-    Case, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Stage,
-    UnknownPhase,
+    Case, Coverage, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Period,
+    Stage, UnknownPhase,
 };
 use edgelag_model::topology::find_location;
 
@@ -12,9 +12,9 @@ use crate::text::nearest;
 /// Maximum number of names that a line of help lists.
 const MAX_LISTED_NAMES: usize = 12;
 
-const KEYS: [&str; 5] = ["namespace", "client", "location", "op", "during"];
+const KEYS: [&str; 6] = ["namespace", "client", "location", "op", "tier", "during"];
 
-/// Stands for all namespaces, or for the whole run, as in `summary.csv`.
+/// Stands for all namespaces, as in `summary.csv`.
 const STAR: &str = "*";
 
 /// What a threshold may name.
@@ -54,6 +54,7 @@ pub(super) struct ThresholdLabels<'t> {
     during: Option<LabelMatcher<'t>>,
     /// It helps to determine the metric, so the caller resolves it.
     pub(super) op: Option<LabelMatcher<'t>>,
+    pub(super) tier: Option<LabelMatcher<'t>>,
 }
 
 impl<'t> ThresholdLabels<'t> {
@@ -67,6 +68,7 @@ impl<'t> ThresholdLabels<'t> {
                 "client" => &mut labels.client,
                 "location" => &mut labels.location,
                 "op" => &mut labels.op,
+                "tier" => &mut labels.tier,
                 "during" => &mut labels.during,
                 _ => return Err(unknown_label_error(&matcher.key)),
             };
@@ -126,13 +128,9 @@ impl<'t> ThresholdLabels<'t> {
 
         if let Some(label) = &self.during {
             selection.period = find_period(label, context)?;
-            if selection.period != Period::WholeRun {
-                check_has_phases(label, metric, name)?;
+            if matches!(metric.coverage(), Coverage::Case | Coverage::SteadyCase) {
+                return Err(needless_label_error(label, name, "normal operation"));
             }
-        }
-
-        if let Some(label) = &self.location {
-            check_location_has_period(label, &selection, context)?;
         }
         Ok(selection)
     }
@@ -163,56 +161,10 @@ fn check_has_steps(
     ))
 }
 
-/// Checks that the summary has the metric for the time of an incident.
-fn check_has_phases(
-    during: &LabelMatcher,
-    metric: MetricKey,
-    name: &str,
-) -> Result<(), ThresholdError> {
-    if metric.has_phases() {
-        return Ok(());
-    }
-
-    let stats = metric.definition().in_phases;
-    let error = needless_label_error(during, name, "the whole run");
-    if stats.is_empty() {
-        return Err(error);
-    }
-    let names: Vec<&str> = stats.iter().map(|stat| stat.name()).collect();
-    Err(error.help(format!("or use the statistic {}", names.join(" or "))))
-}
-
-/// Rejects a location with the time of an incident, for which the summary has no rows. Taking
-/// the whole run instead, without being asked, would dilute the incident.
-fn check_location_has_period(
-    location: &LabelMatcher,
-    selection: &MetricSelector,
-    context: &ThresholdContext,
-) -> Result<(), ThresholdError> {
-    let is_during_incident = match selection.period {
-        Period::WholeRun => false,
-        Period::Usual => {
-            selection.metric.is_taken_during_incidents()
-                && context
-                    .case
-                    .is_some_and(|case| !case.fixed_incidents().is_empty())
-        }
-        _ => true,
-    };
-    if !is_during_incident || selection.metric.has_phases_at_locations() {
-        return Ok(());
-    }
-
-    let message =
-        "this metric is reported per location only for the whole run, not during a fault or peak";
-    let help = "remove `location`, or use during=\"*\" for the whole run";
-    Err(ThresholdError::new(location.value_range.clone(), message).help(help))
-}
-
 fn unknown_label_error(key: &Lexeme) -> ThresholdError {
     let help = match nearest(key.text, &KEYS) {
         Some(similar) => format!("did you mean `{similar}`?"),
-        None => "labels are namespace, client, location, op and during".to_owned(),
+        None => "labels are namespace, client, location, op, tier and during".to_owned(),
     };
     ThresholdError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
 }
@@ -250,20 +202,19 @@ fn find_cities(
 }
 
 fn find_period(label: &LabelMatcher, context: &ThresholdContext) -> Result<Period, ThresholdError> {
-    if label.value == STAR {
-        return Ok(Period::WholeRun);
-    }
-
     match context
         .case
         .map(|case| case.phase(Stage::During, &label.value))
     {
-        None | Some(Ok(_)) => Ok(Period::Incident(label.value.clone())),
+        None | Some(Ok(_)) => Ok(Period::during(&label.value)),
+        Some(Err(UnknownPhase::NoSuchIncident { known, .. })) if known.is_empty() => {
+            let message = "the scenario has no scheduled fault, peak, or cold start";
+            Err(ThresholdError::new(label.value_range.clone(), message).help("remove `during`"))
+        }
         Some(Err(UnknownPhase::NoSuchIncident { known, .. })) => {
-            let mut names: Vec<&str> = known.iter().map(String::as_str).collect();
-            names.push(STAR);
-            let error = unknown_name_error(label, "fault or peak", &names);
-            Err(error.help("during=\"*\" means the whole run"))
+            let names: Vec<&str> = known.iter().map(String::as_str).collect();
+            let error = unknown_name_error(label, "scheduled fault or peak", &names);
+            Err(error.help("without `during`, a threshold applies to every phase"))
         }
         Some(Err(error)) => Err(ThresholdError::new(
             label.value_range.clone(),

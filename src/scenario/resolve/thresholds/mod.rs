@@ -12,7 +12,7 @@ mod syntax;
 use std::collections::BTreeMap;
 
 use edgelag_base::Spanned;
-use edgelag_model::case::{Case, MetricSelector, Objective, Threshold};
+use edgelag_model::case::{Case, MetricSelector, Objective, Stat, Threshold};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, SourceRange};
@@ -100,6 +100,14 @@ fn parse_threshold(
     let subject = parse_subject(&mut scanner, context)?;
     let (operator, limit) = parse_comparison(&mut scanner, &subject)?;
 
+    let is_per_incident = subject.selections[0].metric.stat == Stat::PerIncident;
+    if is_per_incident && context.case.is_some() && limit > 0.0 && text.trim_end().ends_with('%') {
+        let name = &subject.name;
+        let message = format!("`{name}` is a count per incident, not a percentage");
+        return Err(ThresholdError::new(0..text.len(), message)
+            .help(format!("for example: `{name} < 100`")));
+    }
+
     let thresholds = subject.selections.into_iter().map(|selection| Threshold {
         text: collapse_spaces(text),
         selection,
@@ -146,7 +154,7 @@ fn parse_objective(
         let names: Vec<String> = subject
             .selections
             .iter()
-            .map(|selection| format!("`{}`", selection.metric.to_string()))
+            .map(|selection| format!("`{}`", selection.metric))
             .collect();
         let message = format!("`{}` matches more than one metric", subject.name);
         let help = format!("select one: {}", names.join(" or "));
@@ -154,4 +162,12 @@ fn parse_objective(
     };
 
     Ok(selection.clone())
+}
+
+/// Parses a metric as an objective names it, such as `write.p99{location="FRA"}`.
+///
+/// # Errors
+/// Returns a message if `text` doesn't select exactly one metric in `case`.
+pub fn parse_selector(text: &str, case: &Case) -> Result<MetricSelector, String> {
+    parse_objective(text, &ThresholdContext::new(case)).map_err(ThresholdError::into_message)
 }

@@ -3,6 +3,7 @@
 //! It has the form `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`. Only
 //! the metric is required, and `latency` can be left out after an operation: `read.p99`.
 
+use edgelag_model::cache::Tier;
 use edgelag_model::case::{
     MetricDefinition, MetricKey, MetricName, MetricSelector, OpLabel, Stat, Unit, WRITE_KINDS,
 };
@@ -98,7 +99,7 @@ pub(super) fn parse_subject(
 impl SubjectText<'_> {
     fn metrics(&self, context: &ThresholdContext) -> Result<Vec<MetricKey>, ThresholdError> {
         let metric = self.metric.id;
-        let stat = self.find_stat()?;
+        let stat = self.find_stat(context)?;
 
         let ops = match (self.find_op(context)?, metric) {
             (Some(op), _) => vec![op],
@@ -115,6 +116,10 @@ impl SubjectText<'_> {
     /// The operations that the prefix or the label `op` selects, if there is either.
     fn find_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
         let metric = self.metric;
+        if let Some(label) = &self.labels.tier {
+            return tier_in_label(label, metric).map(Some);
+        }
+
         match (self.prefix, &self.labels.op) {
             (None, None) => Ok(None),
             (Some(_), Some(label)) => {
@@ -142,7 +147,7 @@ impl SubjectText<'_> {
     }
 
     /// The statistic that the text names, or else the default one of the metric.
-    fn find_stat(&self) -> Result<Stat, ThresholdError> {
+    fn find_stat(&self, context: &ThresholdContext) -> Result<Stat, ThresholdError> {
         let metric = self.metric;
         let available = metric.stats_at(self.labels.location());
         // Without statistics for single locations, the label `location` gets an error of its own.
@@ -160,8 +165,9 @@ impl SubjectText<'_> {
                     let help = format!("for example: `{name}.p99`");
                     Err(ThresholdError::new(self.name.range.clone(), message).help(help))
                 }
-                // The mean over the whole run would hide a peak.
-                MetricName::Utilization => Ok(Stat::Max),
+                MetricName::LostWrites => Ok(context
+                    .case
+                    .map_or(available[0], |case| case.lost_writes_key().stat)),
                 _ => Ok(available[0]),
             };
         };
@@ -183,6 +189,27 @@ impl SubjectText<'_> {
         let help = format!("available statistics{scope}: {}", known.join(", "));
         Err(ThresholdError::new(word.range.clone(), message).help(help))
     }
+}
+
+fn tier_in_label(
+    label: &LabelMatcher,
+    metric: &MetricDefinition,
+) -> Result<OpLabel, ThresholdError> {
+    let error = |message: String| ThresholdError::new(label.value_range.clone(), message);
+    let Some(tier) = Tier::ALL
+        .into_iter()
+        .find(|tier| tier.name() == label.value)
+    else {
+        let help = suggestion(&label.value, &Tier::ALL.map(Tier::name), "tiers");
+        return Err(error(format!("unknown cache tier `{}`", label.value)).help(help));
+    };
+
+    if !metric.ops.contains(&OpLabel::Tier(tier)) {
+        return Err(
+            error(format!("`{}` is not reported by cache tier", metric.name)).help("remove `tier`"),
+        );
+    }
+    Ok(OpLabel::Tier(tier))
 }
 
 fn op_in_label(label: &LabelMatcher, metric: &MetricDefinition) -> Result<OpLabel, ThresholdError> {

@@ -32,6 +32,12 @@ impl ThresholdError {
         self
     }
 
+    /// Joins the message and its help, for text that has no position in a scenario.
+    pub(super) fn into_message(mut self) -> String {
+        self.help.insert(0, self.message);
+        self.help.join("; ")
+    }
+
     /// Places the error inside `text`, which is a string of `document`.
     pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
         let span = document.span_within_string(&text.span(), text.get_ref(), &self.range);

@@ -49,6 +49,8 @@ fn each_metric_is_found_by_its_name_and_by_its_label() {
 
         if metric.label() != name {
             let said = error(&requiring(&[&format!("{} == 0", metric.label())], EXACT));
+            // The count and the rate of lost writes share a label.
+            let name = name.replace("lost_writes.rate", "lost_writes");
             assert!(said.contains(&format!(" `{name}`")), "{said}");
         }
     }
@@ -64,7 +66,7 @@ fn each_row_of_the_summary_can_be_required() {
                 let threshold = format!(r#"{}{{op="{op}"}}.{stat} == 0"#, definition.name);
                 let [metric] = metrics(&threshold, EXACT).try_into().unwrap();
                 assert_eq!(
-                    metrics(&format!("{} == 0", metric.to_string()), EXACT),
+                    metrics(&format!("{metric} == 0"), EXACT),
                     [metric],
                     "{threshold}"
                 );
@@ -93,7 +95,7 @@ fn a_name_selects_its_operations_and_statistic() {
     for (threshold, expected) in [
         ("stale_rate < 1%", &[MetricKey::STALE_RATE][..]),
         ("hit_ratio > 1%", &[MetricKey::HIT_RATIO]),
-        ("utilization < 80%", &[MetricKey::PEAK_UTILIZATION]),
+        ("utilization < 80%", &[MetricKey::UTILIZATION]),
         ("cost{op=*}.per_month < 5 USD", &[MetricKey::MONTHLY_COST]),
         ("latency{op=write}.p99 < 1s", &[MetricKey::WRITE_P99]),
         ("read.latency.p99 < 1s", &[MetricKey::READ_P99]),

@@ -99,6 +99,7 @@ fn run_writes(
 
     // A case with flows, sites or faults needs the order of time, and does not come here.
     let observations = Observations {
+        exposure: trial.exposure(),
         fingerprint: world.context.fingerprint,
         events: world.context.events,
         namespaces: world.meters.into_iter().map(Meter::into_tally).collect(),
@@ -183,7 +184,7 @@ impl<'a> GroupReads<'a> {
             .map(|index| ReplicaGroup::from_log(trial, index, &log.namespaces[index]))
             .collect();
         let mut world = World::idle(trial, Part::Reads, groups);
-        world.observers = Observers::for_reads(trial.case, &log.observed_writes);
+        world.observers = Observers::for_reads(trial, &log.observed_writes);
 
         GroupReads {
             world,

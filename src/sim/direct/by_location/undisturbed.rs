@@ -96,8 +96,8 @@ impl GroupReads<'_> {
         served
     }
 
-    /// Serves a read from the replicas, if its fetch ends before the `next` read and the next event.
-    /// Returns whether it did.
+    /// Serves a read from the replicas, if its fetch ends before the `next` read and the next
+    /// event. Returns whether it did.
     fn serve_miss(&mut self, readers: Readers, read: &DrawnRead, next: Option<&DrawnRead>) -> bool {
         let Readers { cache, key, access } = readers;
         let world = &mut self.world;
@@ -126,7 +126,9 @@ impl GroupReads<'_> {
 
         let meter = &mut world.meters[cache.namespace];
         let is_measured = trial.case.measures(read.invoked(access));
-        meter.count_origin_request(is_measured.then_some(cache.location), read.at, WEIGHT);
+        meter
+            .tally
+            .count_origin_request(is_measured.then_some(cache.location), read.at, WEIGHT);
         if is_measured {
             meter.count_origin_response(
                 cache.location,

@@ -14,7 +14,7 @@ use edgelag_model::replication::Applied;
 
 use super::Oracle;
 use crate::context::Context;
-use crate::counters::NamespaceTally;
+use crate::counters::{NamespaceTally, Segmented};
 use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
 use crate::oracle::{FreedVersion, Ledger, Loss};
@@ -26,9 +26,9 @@ use crate::trial::{Part, Trial};
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
     /// Versions that the ledger takes for discarded, but that replicas keep, because what
-    /// supersedes them is lost or of another term. By key and number: the weight of its commit, or
-    /// 0 if no measured one has followed.
-    kept: BTreeMap<(KeyId, u32), u64>,
+    /// supersedes them is lost or of another term. By key and number: the time of its commit, if
+    /// that was measured.
+    kept: BTreeMap<(KeyId, u32), Option<Time>>,
     /// Whether the count needs versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
 }
@@ -115,19 +115,21 @@ impl LostWrites {
         (next.previous <= version.number()).then_some(next.loss)
     }
 
-    /// Counts the lost writes that had committed, each with the `weight` of its key and its commit.
-    fn count(&self, ledger: &Ledger, weight: impl Fn(KeyId, Time) -> u64) -> u64 {
-        let mut count = 0;
+    /// Calls `visit` with the key and commit time of each lost write that had committed.
+    fn for_each_commit(&self, ledger: &Ledger, mut visit: impl FnMut(KeyId, Time)) {
         for (&key, versions) in &self.by_key {
             for (&number, lost) in versions {
-                let before = Version::present(number - 1);
-                let version = Version::present(number);
-                count += ledger.count_commits(key, before, version, |at| weight(key, at));
-                count += lost.freed_commit.map_or(0, |at| weight(key, at));
-                count += self.kept.get(&(key, number)).unwrap_or(&0);
+                let in_ledger = ledger.commit_times(
+                    key,
+                    Version::present(number - 1),
+                    Version::present(number),
+                );
+                let kept = self.kept.get(&(key, number)).copied().flatten();
+                for at in in_ledger.chain(lost.freed_commit).chain(kept) {
+                    visit(key, at);
+                }
             }
         }
-        count
     }
 }
 
@@ -246,7 +248,10 @@ impl ReplicaGroup<'_> {
             None => self.replicas.join_of_all(key),
         };
         if held < new {
-            self.commits.lost_writes.kept.insert((key, new.number()), 0);
+            self.commits
+                .lost_writes
+                .kept
+                .insert((key, new.number()), None);
         }
     }
 
@@ -255,8 +260,9 @@ impl ReplicaGroup<'_> {
         &mut self,
         key: KeyId,
         version: Version,
+        now: Time,
         weight: u64,
-        tally: &mut NamespaceTally,
+        tally: &mut Segmented<NamespaceTally>,
     ) {
         let mut is_discarded = self.commits.ordinal(key, version).superseded_by().is_some();
         if let Some(kept) = self
@@ -265,10 +271,15 @@ impl ReplicaGroup<'_> {
             .kept
             .get_mut(&(key, version.number()))
         {
-            *kept = weight;
+            *kept = Some(now);
             is_discarded = false;
         }
-        tally.superseded.count_times(is_discarded, weight);
+        tally.record(now, |tally| {
+            tally.superseded.count_times(is_discarded, weight);
+        });
+        if is_discarded {
+            tally.count_lost_write(now, weight);
+        }
     }
 
     /// Checks at the end that the ledger still has the versions that
@@ -284,21 +295,22 @@ impl ReplicaGroup<'_> {
     }
 
     /// Counts the measured writes that were lost, and notes those that no later write has replaced.
-    pub(crate) fn count_lost_writes(&mut self, trial: &Trial, tally: &mut NamespaceTally) {
+    pub(crate) fn count_lost_writes(
+        &mut self,
+        trial: &Trial,
+        tally: &mut Segmented<NamespaceTally>,
+    ) {
         let Oracle::Live(ledger) = &mut self.commits.oracle else {
             return;
         };
         let Case {
             warmup, duration, ..
         } = *trial.case;
-        let weight = |key, at| {
+        self.commits.lost_writes.for_each_commit(ledger, |key, at| {
             if at >= warmup {
-                trial.weight(self.index, key, at)
-            } else {
-                0
+                tally.count_lost_write(at, trial.weight(self.index, key, at));
             }
-        };
-        tally.lost_writes += self.commits.lost_writes.count(ledger, weight);
+        });
 
         // After the last window of a sample, no write could have replaced them.
         let end = trial.traffic_until(duration);
@@ -308,7 +320,7 @@ impl ReplicaGroup<'_> {
             if verdict.is_stale() {
                 let readers = &self.spec.visibility.readers;
                 let age = verdict.overdue(end);
-                tally.note_lasting_loss(readers, age);
+                tally.total.note_lasting_loss(readers, age);
             }
         }
     }

@@ -113,7 +113,7 @@ fn queues_follow_littles_law() {
     let mut waited = 0;
     scenarios.check(60, |sample| {
         for tally in &sample.trial().stations {
-            let integral = tally.queued;
+            let integral: u128 = tally.bins.iter().map(|bin| bin.queued).sum();
             let sum = tally.waits.sum();
             assert!(integral <= sum, "{integral} of {sum}");
 
@@ -156,9 +156,9 @@ fn waits_grow_at_an_overloaded_server() {
         "{latency}"
     );
 
-    // All of the time except up to 2 ms before the first arrival.
+    // Demand is twice the capacity, less up to 4 ms at the start and the end.
     let utilization = found.site("here", "utilization", "rate").value;
-    assert!((0.99..=1.0).contains(&utilization), "{utilization}");
+    assert!((1.96..=2.0).contains(&utilization), "{utilization}");
 
     // One value every 4 ms.
     let egress = found.site("here", "egress", "rate").value;

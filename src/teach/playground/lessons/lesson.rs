@@ -136,8 +136,6 @@ pub enum Reading {
     Value,
     /// It is the upper end of the 95% interval.
     UpperBound,
-    /// The estimate is a share, and the result is the number of such operations in a trial.
-    Count,
     /// It is the value of the first control with which the estimate reaches the limit of its
     /// threshold.
     Setting,

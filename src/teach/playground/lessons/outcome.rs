@@ -6,7 +6,6 @@ use edgelag_api::{Options, Results};
 use edgelag_experiment::{Check, Doubt, Status, digits_to_distinguish};
 use edgelag_model::case::Operator;
 use edgelag_report::{Chart, Extent, amount, interval, limit, value_text};
-use edgelag_stats::Estimate;
 
 use super::catalog::lesson_named;
 use super::lesson::{Lesson, Reading};
@@ -194,23 +193,12 @@ impl ThresholdLine {
         }
 
         // A threshold for the lesson's own metric must not show it in a second form.
-        if lesson.result.measures(metric) {
-            let estimate = &value.estimate;
-            match (lesson.result.reading, estimate.interval) {
-                (Reading::UpperBound, Some((_, high))) => line.value = amount(metric, high),
-                (Reading::Count, _) => {
-                    line.value = count_in_trial(estimate.value, estimate);
-                    line.limit = count_in_trial(threshold.limit, estimate);
-                }
-                _ => {}
-            }
+        if lesson.result.measures(metric)
+            && lesson.result.reading == Reading::UpperBound
+            && let Some((_, high)) = value.estimate.interval
+        {
+            line.value = amount(metric, high);
         }
         line
     }
-}
-
-/// A share of the operations behind an estimate, as their number in one trial.
-fn count_in_trial(share: f64, estimate: &Estimate) -> String {
-    let operations = estimate.n as f64 / f64::from(estimate.trials.max(1));
-    edgelag_report::with_separators((share * operations).round())
 }

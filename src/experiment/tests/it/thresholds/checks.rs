@@ -99,8 +99,6 @@ fn latency_must_hold_during_a_fault() {
            start = '100s'\nfor = '1s'";
 
     for stat in ["mean", "p50", "p90"] {
-        let of_whole_run = check(&format!("read{{during=*}}.{stat} < 100ms"), &text);
-        assert_eq!(of_whole_run.status, Status::Pass, "{stat}");
         let usual = check(&format!("read.{stat} < 100ms"), &text);
         assert_eq!(usual.status, Status::Fail, "{stat}");
     }

@@ -16,15 +16,15 @@ fn assert_between(check: &Check, least: f64, most: f64) {
 }
 
 /// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
-/// That is 92% of the fault, and 0.76% of the run.
+/// That is 92% of the fault, or 550 reads.
 #[test]
 fn failures_are_those_during_the_fault() {
     let thresholds = [
         "read.error_rate < 1%",
         "error_rate{during=outage} < 1%",
-        "error_rate{during=*} < 2%",
+        "failed_requests < 1000",
         "longest_outage < 30s",
-        "failed_after < 1%",
+        "recovery < 1s",
     ];
     let checks = assess(&thresholds, OUTAGE).checks;
 
@@ -35,7 +35,7 @@ fn failures_are_those_during_the_fault() {
     }
 
     assert_eq!(checks[2].status, Status::Pass);
-    assert_between(&checks[2], 0.0074, 0.0091);
+    assert_between(&checks[2], 510.0, 590.0);
 
     assert_eq!(checks[3].status, Status::Fail);
     assert_between(&checks[3], 59.5, 60.5);
@@ -89,18 +89,17 @@ fn a_peak_does_not_hide_random_outages() {
     assert_eq!(check("error_rate == 0", &text).status, Status::Fail);
 }
 
-/// The hit ratio is within its limit over the whole run, which says nothing about the fault.
+/// Normally 6 of 7 reads hit. Nothing refills the cache during the outage, so that ratio falls
+/// linearly to zero over one TTL, for a mean of 3/7.
 #[test]
-fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
+fn the_hit_ratio_is_checked_during_a_fault() {
     let text = OUTAGE.replace(
         "keys.count = 100",
         "keys.count = 100\ncache.edge.ttl = '60s'",
     );
-    assert_eq!(check("hit_ratio > 50%", &text).status, Status::Inconclusive);
-    assert_eq!(
-        check("hit_ratio{during=*} > 50%", &text).status,
-        Status::Pass
-    );
+    let hits = check("hit_ratio > 75%", &text);
+    assert_eq!(hits.status, Status::Fail);
+    assert_between(&hits, 0.37, 0.49);
 }
 
 /// The fault fails all reads for a minute, which is less than 1% of the run.
@@ -108,9 +107,6 @@ fn values_of_the_whole_run_do_not_pass_for_those_during_a_fault() {
 fn a_threshold_for_a_city_is_checked_during_the_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
     assert_eq!(during_fault.status, Status::Fail);
-
-    let check = check("error_rate{location=FRA, during=*} < 2%", OUTAGE);
-    assert_eq!(check.status, Status::Pass);
 }
 
 #[test]
@@ -119,35 +115,35 @@ fn invalid_periods_are_refused() {
         ("error_rate{during=outrage} < 1%", "did you mean `outage`?"),
         (
             "cost{during=outage} < 1 USD",
-            "`cost` is reported only for the whole run",
+            "`cost` is reported only for normal operation",
         ),
-        ("read{location=FRA}.p50 < 1s", "only for the whole run"),
+        (
+            "error_rate{during=*} < 1%",
+            "a threshold applies to every phase",
+        ),
+        ("lost_writes < 1%", "a count per incident"),
+        ("hit_ratio{tier=uper} > 1%", "did you mean `upper`?"),
     ] {
         let said = lab::try_load(&requiring(&[threshold], OUTAGE), "").unwrap_err();
         assert!(said.contains(expected), "{said}");
     }
 }
 
-/// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so it is
-/// always busy and half of them are rejected. Over the run, its load is (180 · 0.25 + 60) / 240 =
-/// 44%.
+/// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so half
+/// of them are rejected.
 #[test]
 fn the_load_of_servers_is_that_of_the_peak() {
     let thresholds = [
         "utilization < 80%",
         "utilization{during=sale} < 80%",
         "error_rate < 40%",
-        "utilization{during=*}.rate < 80%",
     ];
     let checks = assess(&thresholds, BURST).checks;
 
-    assert_between(&checks[0], 0.999, 1.001);
-    assert_between(&checks[1], 0.999, 1.001);
+    assert_between(&checks[0], 1.97, 2.03);
+    assert_between(&checks[1], 1.97, 2.03);
     assert_between(&checks[2], 0.485, 0.515);
-    assert_between(&checks[3], 0.43, 0.45);
-    assert_eq!(
-        checks[0].threshold.selection.metric,
-        MetricKey::PEAK_UTILIZATION
-    );
+
+    assert_eq!(checks[0].threshold.selection.metric, MetricKey::UTILIZATION);
     assert_eq!(checks[0].status, Status::Fail);
 }

@@ -145,8 +145,7 @@ fn a_location_without_responses_leaves_the_objective_unknown() {
         start = '0s'
         for = '10s'
     "}
-    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'")
-    .replace("location=\"each\"", "location=\"each\", during=\"*\"");
+    .replace("keys.count = 1", "keys.count = 1\ntimeout = '150ms'");
 
     for case in search(&[], &text) {
         assert_eq!(

@@ -3,7 +3,7 @@
 use indoc::indoc;
 
 use edgelag_experiment::{Doubt, Lack, Missing, Status};
-use edgelag_test_support::assessed::{assess, check, value_of};
+use edgelag_test_support::assessed::{assess, check};
 use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, with_cache};
 
 #[track_caller]
@@ -73,12 +73,7 @@ fn the_staleness_of_caches_needs_reads() {
 fn an_incident_in_the_warm_up_tests_nothing() {
     let text = with_cache(EXACT, "10ms").replace(r#"warmup = "1s""#, "warmup = '20s'");
     let text = text.replace("keys.count = 5", "keys.count = 5\ntimeout = '1s'");
-    let thresholds = [
-        "error_rate < 5%",
-        "stale_rate < 50%",
-        "staleness.max < 1s",
-        "longest_outage < 9s",
-    ];
+    let thresholds = ["error_rate < 5%", "stale_rate < 50%", "staleness.max < 1s"];
 
     for incident in [
         "[fault.early]\nwhat.site-down.at = 'IAD'",
@@ -86,9 +81,6 @@ fn an_incident_in_the_warm_up_tests_nothing() {
     ] {
         let early = format!("{text}{incident}\nstart = '1s'\nfor = '2s'\n");
         assert_lacks(Lack::Incident, &thresholds, &early);
-
-        let of_whole_run = check("error_rate{during=*} < 5%", &early);
-        assert_eq!(of_whole_run.status, Status::Pass);
     }
 }
 
@@ -146,7 +138,7 @@ fn rare_operations_do_not_shorten_an_outage() {
     "};
     let thresholds = ["longest_outage < 30s", "longest_outage < 70s"];
 
-    for (rate, is_at_least) in [("0.1/s", true), ("1/s", false)] {
+    for rate in ["0.1/s", "1/s"] {
         let mut false_passes = 0;
         for seed in 1..=100 {
             let text = EXACT
@@ -158,7 +150,6 @@ fn rare_operations_do_not_shorten_an_outage() {
 
             false_passes += usize::from(checks[0].status == Status::Pass);
             assert_eq!(checks[1].status, Status::Pass, "{rate}, {seed}");
-            assert_eq!(value_of(&checks[1]).is_at_least, is_at_least);
         }
 
         assert!(false_passes <= 11, "{false_passes} at {rate}");

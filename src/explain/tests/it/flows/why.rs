@@ -335,7 +335,7 @@ fn each_counted_break_is_recorded() {
 
         let mut tallies = observations.flows;
         for flow in &history.failed_flows {
-            tallies[flow.flow].steps[flow.last_step()].failed[flow.cause as usize] -= 1;
+            tallies[flow.flow].total.steps[flow.last_step()].failed[flow.cause as usize] -= 1;
         }
         let mut steps = tallies.iter().flat_map(|tally| &tally.steps);
         assert!(steps.all(|step| step.failed == [0; 4]), "{settings:?}");

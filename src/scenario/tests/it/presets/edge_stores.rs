@@ -175,7 +175,7 @@ fn a_dns_client_with_a_short_maximum_ttl_still_has_hits() {
     );
 
     // A cycle of 30.2 s has 151 reads and six misses.
-    let hits = found.read("hit_ratio", "rate").value;
+    let hits = found.metric("edge", "hit_ratio", "rate").value;
     assert!((hits - 145.0 / 151.0).abs() < 0.005, "{hits}");
     let longest = found.read("staleness", "max").value;
     assert!(longest < 30.1, "{longest} s");

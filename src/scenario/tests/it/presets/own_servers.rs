@@ -60,7 +60,9 @@ fn failover(preset: &str, leader: &str) -> f64 {
         "warmup=1s",
         "duration=45s",
     ];
-    show(preset, &settings).write("longest_outage", "p50").value
+    show(preset, &settings)
+        .write("longest_outage", "per_incident")
+        .value
 }
 
 /// MongoDB notices the loss after 10 s, and has a new primary within 12 s in the median.

@@ -18,7 +18,7 @@ fn hits_with_ttl_from(start: &str) -> Estimate {
         "cache.local = {{ ttl = '1h', ttl_from = '{start}', ttl_capped = true }}, \
          cache.edge.ttl = '3s', cache.upper = {{ ttl = '60s', at = ['origin'] }}"
     );
-    run(&twenty_keys(&caches, 2.0, 0.05, 120).text()).read("hit_ratio", "rate")
+    run(&twenty_keys(&caches, 2.0, 0.05, 120).text()).metric("local", "hit_ratio", "rate")
 }
 
 /// No value is older than 63 s, so an hour from the origin never binds.

@@ -245,7 +245,7 @@ fn a_capped_ttl_ends_with_the_entry_upstream() {
     assert!((29.0..=30.03).contains(&oldest), "{oldest}");
     agrees(
         "hits",
-        with_cap.read("hit_ratio", "rate"),
+        with_cap.metric("edge", "hit_ratio", "rate"),
         1.0 - 6.0 / 151.0,
     );
 

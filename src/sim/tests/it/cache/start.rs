@@ -3,7 +3,9 @@
 use indoc::{formatdoc, indoc};
 
 use edgelag_base::Time;
-use edgelag_test_support::lab::{self, Finding, TRIALS, agrees_within, load, standard_error};
+use edgelag_test_support::lab::{
+    self, Finding, TRIALS, agrees, agrees_within, load, standard_error,
+};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 fn run(text: &ScenarioText) -> Finding {
@@ -56,7 +58,11 @@ fn two_tiers_start_with_independent_ages() {
         (first - 0.0760).abs() < 0.004,
         "{first} in the first second"
     );
-    found.assert_reads("hit_ratio", "rate", 120.0 / 121.0);
+    agrees(
+        "edge hits",
+        found.metric("edge", "hit_ratio", "rate"),
+        120.0 / 121.0,
+    );
 }
 
 /// One edge reads 100 keys, each of which is written at μ = 0.05/s.
@@ -116,7 +122,7 @@ fn closed_forms_hold_from_the_start() {
         let reads_per_cycle = 1.0 + read_rate * ttl;
 
         let hits = found.share(|tally| {
-            let edge = tally.all.timeline[0].first;
+            let edge = tally.all.timeline[0].cached;
             (edge.hits, edge.of)
         });
         let expected = read_rate * ttl / reads_per_cycle;

@@ -182,10 +182,8 @@ fn cold_restart(duration: &str) -> ScenarioText {
 }
 
 /// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
-/// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
-/// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
-/// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
-/// error 0.005). Operations fail while the cache is down, and none fails afterward.
+/// every 20 s, 500 keys per second. After a cold restart it fetches every key that is read.
+/// Operations fail while the cache is down, and none fails afterward.
 #[test]
 #[ignore = "slow"]
 fn a_cold_cache_causes_an_origin_surge() {
@@ -193,33 +191,27 @@ fn a_cold_cache_causes_an_origin_surge() {
     let failed = found.read("error_rate", "unavailable");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
 
-    let surge = found.metric("*", "origin_surge", "mean");
-    assert!((surge.value - 1.643).abs() < 0.05, "{surge:?}");
-
     // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal
     // to them after 6.9 s.
-    let recovery = found.metric("*", "recovery", "max").value;
+    let recovery = found.metric("*", "recovery", "per_incident").value;
     assert!((2.9..=6.9).contains(&recovery), "{recovery}");
-    assert_eq!(found.metric("*", "recovered", "rate").value, 1.0);
 }
 
-/// The same cold restart, and a harmless fault later, whose baseline contains the surge. The
-/// restart decides.
+/// The same cold restart, and a harmless fault later. The restart decides.
 #[test]
 #[ignore = "slow"]
-fn the_largest_surge_counts() {
+fn the_longest_recovery_counts() {
     let text = cold_restart("280s").table(
         "fault.nothing",
         "what.site-slow = { at = 'edge', added = '1ms' }, start = '200s', for = '1s'",
     );
-    let surge = run(&text.text()).metric("*", "origin_surge", "mean");
-    assert!(surge.value > 1.4, "{surge:?}");
+    let recovery = run(&text.text()).metric("*", "recovery", "per_incident");
+    assert!((2.9..=6.9).contains(&recovery.value), "{recovery:?}");
 }
 
-/// A fault that only delays responses. The busiest slice has 50% more requests than the mean, but
-/// not more than the busiest slice before the fault.
+/// A fault that only delays responses. Random bursts after it are not a recovery.
 #[test]
-fn a_fault_without_extra_requests_causes_no_surge() {
+fn a_fault_without_extra_requests_needs_no_recovery() {
     let text = scenario()
         .seed(12)
         .trials(200)
@@ -233,18 +225,16 @@ fn a_fault_without_extra_requests_causes_no_surge() {
         );
 
     let found = run(&text.text());
-    let surge = found.metric("*", "origin_surge", "mean");
-    let (lo, hi) = surge.interval.unwrap();
-    assert!(lo < 1.0 && 1.0 < hi && hi - lo < 0.06, "{surge:?}");
+    assert_eq!(found.metric("*", "recovery", "per_incident").value, 0.0);
 }
 
 /// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. Thresholds on recovery fail, and the
-/// median is beyond the end of the trial.
+/// before the fault and stale ever after, in each trial. The trial watches for 35 s, which refutes
+/// a shorter limit but can't decide a longer one.
 #[test]
 fn a_threshold_on_recovery_is_missed_without_recovery() {
     let text = scenario()
-        .top_level("require = ['recovery < 10s', 'recovered > 90%', 'recovery.max < 1h']")
+        .top_level("require = ['recovery < 10s', 'recovery < 1h']")
         .seed(13)
         .trials(10)
         .times("0s", "60s")
@@ -267,18 +257,14 @@ fn a_threshold_on_recovery_is_missed_without_recovery() {
     let outcomes = lab::outcomes(&scenario);
     let results = experiment::Results::new(&outcomes);
     let summary = &results.summary;
-    let recovered = summary.find("store", "*", "recovered", "rate").unwrap();
-    let median = summary.find("store", "*", "recovery", "p50").unwrap();
-
-    assert_eq!(recovered.value, 0.0);
-    assert_eq!(median.value, f64::INFINITY);
-
-    // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
-    // fresh reads.
-    assert_eq!(median.interval, Some((33.9, f64::INFINITY)));
+    let recovery = summary
+        .find("store", "*", "recovery", "per_incident")
+        .unwrap();
+    assert_eq!(recovery.value, f64::INFINITY);
+    assert_eq!(recovery.interval, Some((35.0, f64::INFINITY)));
 
     let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
-    assert_eq!(verdicts, [Status::Fail; 3]);
+    assert_eq!(verdicts, [Status::Fail, Status::Inconclusive]);
 }
 
 /// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before

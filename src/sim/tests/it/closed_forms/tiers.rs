@@ -38,10 +38,15 @@ fn every_tier_answers_its_share() {
 
         let expected = ([(3_600, 5_400), (1_200, 1_800), (400, 600)], 200);
         assert_eq!(requests.collect::<Vec<_>>(), [expected; 20]);
-        for metric in ["hit_ratio", "edge_hit_ratio", "upper_hit_ratio"] {
+        for (op, expected) in [
+            ("local", 2.0 / 3.0),
+            ("edge", 2.0 / 3.0),
+            ("upper", 2.0 / 3.0),
+            ("read", 26.0 / 27.0),
+        ] {
             assert!(
-                (found.read(metric, "rate").value - 2.0 / 3.0).abs() < 1e-12,
-                "{metric}"
+                (found.metric(op, "hit_ratio", "rate").value - expected).abs() < 1e-12,
+                "{op}"
             );
         }
     }

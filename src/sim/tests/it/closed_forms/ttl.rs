@@ -7,7 +7,7 @@ use indoc::formatdoc;
 
 use edgelag_sim::Execution;
 use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};
+use edgelag_test_support::lab::{agrees, agrees_in_resolution, agrees_within, load, run, run_by};
 
 use super::edge_and_origin;
 
@@ -127,7 +127,7 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
         .text();
     let found = run(&text.replace("warmup = '1000s'", "warmup = '0s'\nstart = 'cold'"));
     let fetched = found.share(|tally| {
-        let cached = tally.all.timeline[13].first;
+        let cached = tally.all.timeline[13].cached;
         (cached.of - cached.hits, 1_000)
     });
     // 20,000 keys have a relative standard error of 1.4%.
@@ -153,7 +153,19 @@ fn origin_peak(ttl: &str) -> Estimate {
         namespace = 'kv'
         arrivals.poisson = '2000/s'
     "};
-    run(&text).read("origin_peak", "rate")
+    let warmup = load(&text).cases[0].warmup.as_secs_f64();
+    let peaks: Vec<(f64, u64)> = run(&text)
+        .each(|tally| {
+            let measured = tally.timeline.iter().filter(|slice| slice.from >= warmup);
+            (
+                measured
+                    .map(|slice| slice.counts.origin as f64 / (slice.to - slice.from))
+                    .fold(0.0, f64::max),
+                1,
+            )
+        })
+        .collect();
+    edgelag_stats::ratio(&peaks).unwrap()
 }
 
 /// 1,000 keys, each read twice a second, in empty caches with a TTL of 10 s. A key is fetched at

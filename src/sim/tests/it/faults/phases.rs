@@ -3,14 +3,14 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_base::Duration;
 use edgelag_base::Failure;
 use edgelag_experiment::{self as experiment, CaseSummary, Scope};
 use edgelag_model::case::{
-    IncidentKind, MetricKey, MetricName, Phase, Stage, Stat, Timing, UnknownPhase,
+    IncidentKind, MetricKey, MetricName, Phase, SegmentPosition, Stage, Stat, TimeGrid, Timing,
+    UnknownPhase,
 };
 use edgelag_model::workload::OpKind::{self, Read, Write};
-use edgelag_sim::counters::{Merge, Observations, PhaseOutcomes};
+use edgelag_sim::counters::Observations;
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::Estimate;
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -58,13 +58,17 @@ fn kv() -> Scope {
     Scope::for_namespace("kv")
 }
 
+fn servers_during_peak() -> Scope {
+    Scope::ALL.at("IAD").in_phase(Phase::for_all(Stage::During))
+}
+
 fn kv_in(stage: Stage) -> Scope {
     kv().in_phase(Phase::for_all(stage))
 }
 
 #[track_caller]
-fn longest_outage(summary: &CaseSummary, op: OpKind, stat: Stat) -> Estimate {
-    let measure = MetricKey::new(op, MetricName::LongestOutage, stat);
+fn longest_outage(summary: &CaseSummary, op: OpKind) -> Estimate {
+    let measure = MetricKey::new(op, MetricName::LongestOutage, Stat::PerIncident);
     estimate(summary, &kv(), measure)
 }
 
@@ -81,7 +85,7 @@ fn a_burst_that_overloads_a_server_is_seen() {
     let summary = summary(BURST, &[]);
     let site = Scope::ALL.at("IAD");
 
-    let peak = estimate(&summary, &site, MetricKey::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &site, MetricKey::UTILIZATION);
     assert!(peak.interval.is_some());
     let before = site.in_phase(Phase::for_all(Stage::Before));
     assert_near(
@@ -107,7 +111,11 @@ fn a_burst_that_overloads_a_server_is_seen() {
     // The 100 reads in the queue at the end began during the burst.
     assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
-    assert_near(estimate(&summary, &kv(), MetricKey::FAILED_AFTER), 0.0, 0.0);
+    assert_near(
+        estimate(&summary, &kv_in(Stage::After), MetricKey::READ_ERROR_RATE),
+        0.0,
+        0.0,
+    );
 
     // A read waits for the 100 reads in the queue.
     let median = estimate(&summary, &kv_in(Stage::During), MetricKey::READ_P50);
@@ -130,7 +138,7 @@ fn a_peak_of_all_traffic_is_an_incident() {
     let summary = summary(&text, &[]);
     let reads = MetricKey::rate(Read, MetricName::Throughput);
     assert_near(estimate(&summary, &kv_in(Stage::During), reads), 150.0, 4.0);
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &servers_during_peak(), MetricKey::UTILIZATION);
     assert_near(peak, 0.75, 0.03);
 }
 
@@ -187,7 +195,7 @@ fn a_steady_load_has_no_peak_by_chance() {
     let mut sum = 0.0;
     for seed in 0..RUNS {
         let summary = summary(steady, &["duration=180s", &format!("seed={seed}")]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
+        let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::UTILIZATION);
         let (low, high) = peak.interval.unwrap();
         covered += u32::from((low..=high).contains(&0.25));
         sum += peak.value;
@@ -206,15 +214,15 @@ fn a_peak_that_is_shorter_than_a_slice_is_not_diluted() {
     );
     let summary = summary(&text, &["duration=30min"]);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
+    let peak = estimate(&summary, &servers_during_peak(), MetricKey::UTILIZATION);
     assert_near(peak, 0.8, 0.06);
 }
 
 /// By hand: a peak of 20 s rises for 10 s to three times the usual load of 0.25, and falls again.
-/// Its mean is 0.5, and its busiest 3 s have 0.71. A slice is 4 s or 30 s wide.
+/// It's shorter than a minute, so its mean of 0.5 counts. A slice is 4 s or 30 s wide.
 #[test]
 #[ignore = "slow"]
-fn the_height_of_a_peak_counts_at_any_duration() {
+fn a_short_peak_has_its_mean_load_at_any_duration() {
     let steady = BURST.split("[client.sale]").next().unwrap();
     let text = formatdoc! {"
         {steady}[peak.sale]
@@ -225,8 +233,8 @@ fn the_height_of_a_peak_counts_at_any_duration() {
 
     for duration in ["duration=240s", "duration=30min"] {
         let summary = summary(&text, &[duration, "trials=10"]);
-        let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
-        assert_near(peak, 0.71, 0.05);
+        let peak = estimate(&summary, &servers_during_peak(), MetricKey::UTILIZATION);
+        assert_near(peak, 0.5, 0.05);
     }
 }
 
@@ -241,13 +249,14 @@ fn a_peak_of_few_requests_is_the_peak_load() {
         for = '1.2s'
         factor = 2"};
     let settings = [
+        "trials=20",
         "site.origin.service.read=35ms",
         "client.base.arrivals.poisson=20/s",
     ];
     let summary = summary(&text, &settings);
 
-    let peak = estimate(&summary, &Scope::ALL.at("IAD"), MetricKey::PEAK_UTILIZATION);
-    assert_near(peak, 1.0, 0.1);
+    let peak = estimate(&summary, &servers_during_peak(), MetricKey::UTILIZATION);
+    lab::agrees_within(1.0, "demand", peak, 1.4, 0.0);
 }
 
 /// By hand. `a` is down from 20 s to 40 s, and `b` from 30 s to 60 s. Both send 10 reads per
@@ -272,16 +281,10 @@ fn each_incident_has_its_phases() {
     );
     assert_near(availability(Phase::for_all(Stage::After)), 1.0, 0.0);
     assert_near(availability(named(Stage::During, "one")), 10.0 / 40.0, 1e-9);
-    assert_near(
-        availability(named(Stage::After, "one")),
-        100.0 / 120.0,
-        1e-9,
-    );
-    assert_near(availability(named(Stage::Before, "two")), 30.0 / 40.0, 1e-9);
     assert_near(availability(named(Stage::During, "two")), 20.0 / 60.0, 1e-9);
 
-    // From the first to the last of the 300 reads that fail at `b`.
-    assert_near(longest_outage(&summary, Read, Stat::Max), 29.9, 1e-9);
+    // The worst location is `b`. Its requests time the outage to within one gap.
+    assert_near(longest_outage(&summary, Read), 30.0, 0.1);
     assert!(matches!(
         case.phase(Stage::During, "three"),
         Err(UnknownPhase::NoSuchIncident { .. })
@@ -302,7 +305,7 @@ fn a_single_incident_has_the_phases_of_all() {
 
     let during = case.phase(Stage::During, "sale");
     assert_eq!(during, Ok(Phase::for_all(Stage::During)));
-    assert_eq!(case.phase_groups(), [None]);
+    assert!(case.separate_incidents().is_empty());
 }
 
 /// 300 faults of 100 ms each fail one read, half of those that begin during them.
@@ -322,7 +325,7 @@ fn hundreds_of_incidents_have_phases_only_together() {
     let text = format!("{TWO_SITES}{}", faults.concat());
 
     let case = &load(&text).cases[0];
-    assert_eq!(case.phase_groups(), [None]);
+    assert!(case.separate_incidents().is_empty());
     let named = case.phase(Stage::During, "f7");
     assert_eq!(named, Err(UnknownPhase::TooManyIncidents));
 
@@ -345,7 +348,15 @@ fn failures_that_outlast_a_peak_are_seen() {
         "client.base.retries={ retries = 4 }",
     ];
     let summary = summary(BURST, &storm);
-    assert_near(estimate(&summary, &kv(), MetricKey::FAILED_AFTER), 1.0, 0.0);
+    assert_near(
+        estimate(
+            &summary,
+            &kv_in(Stage::Recovery),
+            MetricKey::READ_ERROR_RATE,
+        ),
+        1.0,
+        0.0,
+    );
 }
 
 /// An election takes one to two times `election_timeout`. Writes wait for it, and none fails.
@@ -357,32 +368,26 @@ fn the_time_without_a_leader_is_seen_without_failures() {
         let errors = MetricKey::rate(Write, MetricName::ErrorRate);
         assert_near(estimate(&summary, &kv(), errors), 0.0, 0.0);
 
-        for stat in [Stat::P50, Stat::Max] {
-            assert_near(longest_outage(&summary, Write, stat), 1.5, 0.52);
-        }
+        assert_near(longest_outage(&summary, Write), 1.5, 0.52);
     }
 }
 
-/// Reads arrive every 20 s, and take no time. At most one per location meets the fault.
+/// Reads arrive every 20 s, so at most one per trial meets the 15-second fault.
 #[test]
-fn pauses_between_rare_arrivals_do_not_count() {
+fn rare_arrivals_trace_an_outage_across_trials() {
     let text = format!("{TWO_SITES}{}", site_down("short", "a", 30, 15));
-    let summary = summary(&text, &["client.users.arrivals.every=20s", "trials=10"]);
-
-    assert!(complement(estimate(&summary, &kv(), MetricKey::READ_ERROR_RATE)).value < 1.0);
-    assert_near(longest_outage(&summary, Read, Stat::Max), 0.0, 0.0);
+    let summary = summary(&text, &["client.users.arrivals.every=20s", "trials=100"]);
+    assert_near(longest_outage(&summary, Read), 15.0, 0.5);
 }
 
 #[test]
 fn an_outage_until_the_end_lasts_at_least_that_long() {
     let summary = summary(OUTAGE, &["duration=100s", "fault.outage.start=40s"]);
 
-    for stat in [Stat::P50, Stat::Max] {
-        let longest = longest_outage(&summary, Read, stat);
-        assert_near(longest, 60.0, 0.5);
-        assert_eq!(longest.interval, Some((longest.value, f64::INFINITY)));
-    }
-    assert!(summary.get(&kv(), MetricKey::FAILED_AFTER).is_none());
+    let longest = longest_outage(&summary, Read);
+    assert_near(longest, 60.0, 0.5);
+    assert_eq!(longest.interval, Some((longest.value, f64::INFINITY)));
+    assert!(summary.get(&kv(), MetricKey::RECOVERY).is_none());
 }
 
 /// The second outage lasts for an hour, of which the trials see less than of the first one.
@@ -392,57 +397,48 @@ fn an_outage_that_has_hardly_begun_gives_a_lower_bound() {
     let late = site_down("late", "a", 95, 3600);
     let summary = summary(&format!("{TWO_SITES}{early}{late}"), &[]);
 
-    for stat in [Stat::P50, Stat::Max] {
-        let longest = longest_outage(&summary, Read, stat);
-        assert_near(longest, 10.0, 0.2);
-        assert!(longest.is_lower_bound(), "{longest:?}");
-    }
+    let longest = longest_outage(&summary, Read);
+    assert_near(longest, 10.0, 0.2);
+    assert!(longest.is_lower_bound(), "{longest:?}");
 }
 
-/// Each measured operation, request and nanosecond lies in exactly one phase of each group. Returns
-/// the number of operations during incidents.
+/// Asserts that each measured request and nanosecond lies in exactly one segment. Returns the
+/// number of requests during incidents.
 #[track_caller]
-fn assert_phases_add_up(trial: &Observations, measured: Duration) -> u64 {
-    let mut during = 0;
-    for tally in &trial.namespaces {
-        for stages in tally.incidents.iter().flat_map(|tally| &tally.groups) {
-            let nanos: u64 = stages.iter().map(|phase| phase.length.as_nanos()).sum();
-            assert_eq!(nanos, measured.as_nanos());
-            let requests: u64 = stages.iter().map(|phase| phase.origin_requests).sum();
-            assert_eq!(requests, tally.all.origin_requests);
-
-            for kind in OpKind::ALL {
-                let whole = tally.all.op(kind);
-                let mut sum = PhaseOutcomes::default();
-                for phase in stages {
-                    sum.merge(&phase.outcomes(None, kind));
-                }
-                let latency: u128 = stages.iter().map(|it| it.latency(kind).sum()).sum();
-
-                assert_eq!(sum.answered, whole.latency.count(), "{kind:?}");
-                assert_eq!(latency, whole.latency.sum(), "{kind:?}");
-                assert_eq!(sum.failed, whole.failed, "{kind:?}");
-                assert_eq!(sum.stale.hits, whole.checked.stale, "{kind:?}");
-                assert_eq!(sum.stale.of, whole.checked.reads, "{kind:?}");
-                during += stages[Stage::During as usize]
-                    .outcomes(None, kind)
-                    .started();
-            }
-
-            for cause in 0..tally.all.causes.len() {
-                let stale: u64 = stages.iter().map(|phase| phase.causes[cause]).sum();
-                assert_eq!(stale, tally.all.causes[cause]);
-            }
-        }
+fn assert_phases_add_up(trial: &Observations, grid: &TimeGrid) -> u64 {
+    let mut segments: Vec<usize> = (0..grid.segments().len()).collect();
+    if segments.is_empty() {
+        return 0;
     }
 
-    for site in &trial.stations {
-        for stages in &site.phases {
-            let busy: u128 = stages.iter().map(|phase| phase.busy).sum();
-            assert_eq!(busy, site.busy);
+    let sum = trial.restricted_to(&segments);
+    assert_eq!(sum.exposure.total, trial.exposure.total);
+    for (sum, whole) in sum.namespaces.iter().zip(&trial.namespaces) {
+        assert_eq!(sum.all.origin_requests, whole.all.origin_requests);
+        assert_eq!(sum.all.causes, whole.all.causes);
+        assert_eq!(sum.all.first, whole.all.first);
+        assert_eq!((sum.commits, sum.polls), (whole.commits, whole.polls));
+        for kind in OpKind::ALL {
+            let (sum, whole) = (sum.all.op(kind), whole.all.op(kind));
+            assert_eq!(sum.latency.count(), whole.latency.count(), "{kind:?}");
+            assert_eq!(sum.latency.sum(), whole.latency.sum(), "{kind:?}");
+            assert_eq!(
+                (sum.failed, sum.checked),
+                (whole.failed, whole.checked),
+                "{kind:?}"
+            );
         }
     }
+    for (sum, whole) in sum.stations.iter().zip(&trial.stations) {
+        assert_eq!(sum.waits.sum(), whole.waits.sum());
+    }
+
+    segments.retain(|&index| grid.segments()[index].position == SegmentPosition::Active);
+    let during = trial.restricted_to(&segments).namespaces;
     during
+        .iter()
+        .flat_map(|tally| OpKind::ALL.map(|kind| tally.all.op(kind).started()))
+        .sum()
 }
 
 /// The general execution counts in order of time, and the direct one in another order and in parts.
@@ -463,7 +459,7 @@ fn phases_add_up_and_do_not_depend_on_the_execution() {
         direct.events = general.events;
         assert!(general.to_bytes() == direct.to_bytes());
 
-        during += assert_phases_add_up(&direct, case.duration.since(case.warmup));
+        during += assert_phases_add_up(&direct, &TimeGrid::new(case));
     });
     assert!(during > 2_000, "only {during} operations met an incident");
 }

@@ -92,7 +92,7 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
     assert_eq!(reads.latency.count(), 99 + 160);
     assert_eq!(reads.latency.sum() / 1_000_000, millis(99) + millis(160));
     assert_eq!(reads.failed.iter().sum::<u64>(), 101 + 40);
-    assert_eq!(trial.egress[0], (99 + 160) * 1_000);
+    assert_eq!(trial.egress[0].total, (99 + 160) * 1_000);
 }
 
 /// The same for responses to clients elsewhere, which time out. In the second before the failure

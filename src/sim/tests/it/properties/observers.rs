@@ -39,10 +39,13 @@ fn observed(sample: &Sample, visibility: &str) -> Sample {
     ))
 }
 
-/// Copies the counts of observers from `other`.
+/// Copies the counts of observers from `other`, along with the segments, which only split the
+/// totals.
 fn without_observers(mut seen: Observations, other: &Observations) -> String {
     seen.events = other.events;
     for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
+        here.segments.clone_from(&there.segments);
+        let here = &mut here.total;
         here.thresholds.clone_from(&there.thresholds);
         here.spread.clone_from(&there.spread);
         here.followed_weights = there.followed_weights;

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use edgelag_base::{KeyId, Time};
 use edgelag_experiment::{self as experiment, CaseMetrics, MetricValue, Missing, Summary};
 use edgelag_model::case::{
-    Case, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Sample, Stat,
+    Case, LocationFilter, MetricKey, MetricName, MetricSelector, Period, Sample, Stage, Stat,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
@@ -104,15 +104,19 @@ fn selections(case: &Case) -> Vec<(String, MetricSelector)> {
         .filter(|it| it.harm().is_some())
         .chain(main)
     {
-        let whole_run = MetricSelector::new(metric).in_period(Period::WholeRun);
-        let at_location = whole_run
+        let normal = MetricSelector::new(metric).in_period(Period::Normal);
+        let at_location = normal
             .clone()
             .at_locations(LocationFilter::One(city.clone()));
-        all.push((metric.to_string(), whole_run));
-        all.push((format!("{} in {city}", metric.to_string()), at_location));
+        all.push((metric.to_string(), normal));
+        all.push((format!("{metric} in {city}"), at_location));
 
-        for period in [Period::Before, Period::During, Period::After] {
-            let name = format!("{} {period:?}", metric.to_string());
+        for period in [
+            Period::stage(Stage::Before),
+            Period::stage(Stage::During),
+            Period::stage(Stage::After),
+        ] {
+            let name = format!("{metric} {period:?}");
             all.push((name, MetricSelector::new(metric).in_period(period)));
         }
     }

@@ -10,7 +10,7 @@ use edgelag_base::Failure;
 use edgelag_model::case::{Case, FlowFailure, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{
-    FlowTally, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
+    NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
 };
 use edgelag_sim::inspect::run_with_weight;
 use edgelag_sim::oracle::Guarantee;
@@ -33,7 +33,15 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
     found.stations.clear();
     found.egress.clear();
 
-    for tally in &mut found.namespaces {
+    let tallies = found.namespaces.iter_mut().flat_map(|counts| {
+        counts
+            .segments
+            .iter_mut()
+            .flatten()
+            .map(Box::as_mut)
+            .chain([&mut counts.total])
+    });
+    for tally in tallies {
         tally.thresholds = Thresholds::default();
         tally.spread = SpreadSample::default();
         tally.followed_weights = WeightSums::default();
@@ -100,9 +108,14 @@ fn assert_no_maximum(tally: &NamespaceTally) {
     assert_eq!(tally.all.max_versions_behind(), 0);
     assert_eq!(tally.siblings.map(|siblings| siblings.most), [0, 0]);
 
-    if let Some(incidents) = &tally.incidents {
-        assert_eq!(incidents.unanswered_reads.longest, None);
-        assert_eq!(incidents.unanswered_writes.longest, None);
+    if let Some(health) = &tally.health {
+        assert!(
+            health
+                .reads
+                .iter()
+                .chain(&health.writes)
+                .all(|series| series.disruptions.is_empty())
+        );
     }
 }
 
@@ -111,7 +124,7 @@ fn rare_counts(trial: &Observations) -> [(&'static str, bool); 15] {
     let kv = &trial.namespaces[0];
     let reads = kv.all.op(OpKind::Read);
     let mut bounded = kv.bounded_caches.iter().flatten();
-    let mut flows = trial.flows.iter().map(FlowTally::outcomes);
+    let mut flows = trial.flows.iter().map(|flow| flow.outcomes());
 
     [
         ("retries", reads.retries > 0),
@@ -330,10 +343,10 @@ fn a_window_is_spread_over_the_slices_of_its_period() {
     let locations = kv.locations.iter().flatten().map(Box::as_ref);
     for tally in locations.chain([&kv.all]) {
         let checked = tally.op(OpKind::Read).checked;
-        let slices = &tally.timeline;
+        let slices: [_; 60] = tally.timeline.clone().try_into().unwrap();
         assert_sixtieths("reads", &slices.map(|it| it.stale.of), checked.reads);
         assert_sixtieths("stale", &slices.map(|it| it.stale.hits), checked.stale);
-        assert_sixtieths("hits", &slices.map(|it| it.first.hits), tally.first.hits);
+        assert_sixtieths("hits", &slices.map(|it| it.cached.hits), tally.cache_hits);
     }
 
     let writes: Vec<u64> = kv.timeline.iter().map(|it| it.counts.writes).collect();

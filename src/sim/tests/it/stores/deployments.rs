@@ -1,6 +1,7 @@
 //! Setups from public reports about real deployments. Each test derives the value that it expects.
 
 use edgelag_stats::Estimate;
+use edgelag_test_support::lab;
 use edgelag_test_support::lab::{Finding, agrees_within, rows, run, try_load};
 
 /// Five locations 1 ms apart. `rest` continues the table of the namespace.
@@ -81,7 +82,11 @@ fn a_replica_bears_the_load_of_all_writes() {
                  {fault}"
             ),
         );
-        assert_close(run(&text).site("d", "utilization", "rate"), 0.4);
+        let busy: Vec<_> = lab::trials(&text)
+            .iter()
+            .map(|trial| (trial.stations[0].busy as f64 / 1e9, 40))
+            .collect();
+        assert_close(edgelag_stats::sampled_ratio(&busy).unwrap().estimate, 0.4);
     }
 }
 

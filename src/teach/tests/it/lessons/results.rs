@@ -21,12 +21,6 @@ fn own_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a Row {
     row.unwrap_or_else(|| panic!("{}: no row {:?}", lesson.name, result.row))
 }
 
-/// The number of lost or failed operations in one trial.
-fn count_in_trial(row: &Row) -> f64 {
-    let estimate = row.estimate;
-    estimate.value * estimate.n as f64 / f64::from(estimate.trials)
-}
-
 /// A result of a lesson with some settings, as the report writes it.
 #[track_caller]
 fn reported(number: usize, settings: &[&str], names: [&str; 3]) -> String {
@@ -51,7 +45,6 @@ fn each_result_is_what_the_report_and_the_formulas_say() {
         let found = match lesson.result.reading {
             Reading::Value => Some(write(row.estimate.value)),
             Reading::UpperBound => row.estimate.interval.map(|(_, high)| write(high)),
-            Reading::Count => Some(format!("{:.0}", count_in_trial(row))),
             Reading::Setting => None,
         };
         if lesson.result.reading != Reading::Setting {
@@ -168,7 +161,12 @@ fn the_ttl_of_lesson_6_is_the_longest_that_keeps_the_limit() {
 #[ignore = "slow"]
 fn the_failover_of_lesson_13_loses_the_orders_of_one_lag() {
     let lesson = lesson(13);
-    let lost = |settings| count_in_trial(own_row(&run(lesson, settings), lesson)).round();
+    let lost = |settings| {
+        own_row(&run(lesson, settings), lesson)
+            .estimate
+            .value
+            .round()
+    };
 
     assert_eq!(lost(&[]), 20.0);
     assert_eq!(lost(&["promote_after=2s"]), 20.0);

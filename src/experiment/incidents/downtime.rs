@@ -1,0 +1,432 @@
+//! Measures downtime: how long an incident makes over 5% of the requests fail or stall.
+//!
+//! Incidents strike at the same time in every trial, so the trials are pooled. That way, even one
+//! write per minute eventually traces a 30-second outage. The pooled series is split into runs of
+//! constant error rate, and the runs above the limit are timed by their first and last error.
+
+use std::ops::Range;
+
+use edgelag_base::{LocationIx, NamespaceIx, Time};
+use edgelag_model::case::{Episode, Incident, OpLabel, Population, TimeGrid};
+use edgelag_model::workload::OpKind;
+use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
+use edgelag_stats::{Counts, Estimate, InterimAnalyses, constant_runs, jackknife_margin};
+
+use super::MAX_BATCHES;
+use super::phases::Phases;
+use crate::trials::CaseTrials;
+
+/// Service is down while the fraction of disrupted requests exceeds its baseline by this much.
+const MAX_DISRUPTED: f64 = 0.05;
+
+/// The log-likelihood ratio that places a run on one side of that limit.
+const MIN_EVIDENCE: f64 = 4.0;
+
+/// The rule of three: with 95% confidence, an outage that no request hit is shorter than this many
+/// mean gaps between requests.
+const UNSEEN_GAPS: f64 = 3.0;
+
+/// What one episode did to a namespace's reads or writes.
+#[derive(Clone, Debug)]
+pub struct Outage {
+    pub namespace: NamespaceIx,
+    /// [`OpKind::Read`], or [`OpKind::Write`] for all kinds of writes.
+    pub op: OpKind,
+    /// The names of the incidents in the episode.
+    pub incidents: Vec<String>,
+    /// The downtime at the worst location.
+    pub worst: Downtime,
+    /// Every location that sent such requests.
+    pub locations: Vec<(LocationIx, Downtime)>,
+    /// The downtime of all locations' requests taken together.
+    pub combined: Downtime,
+    /// Whether a fault without an end is involved.
+    pub is_permanent: bool,
+    /// When the first of its incidents started.
+    pub(crate) start: Time,
+}
+
+/// The downtime at one location, or at all of them combined.
+#[derive(Clone, Copy, Debug)]
+pub struct Downtime {
+    /// A lower bound if service was still down when the trial ended.
+    pub seconds: Estimate,
+    /// The requests that started during that time, in all trials.
+    pub requests: f64,
+    /// How many of them failed.
+    pub failed: u64,
+    /// How many of them succeeded, but stalled.
+    pub stalled: u64,
+    /// When service was last down, or [`Time::MIN`].
+    pub(crate) until: Time,
+}
+
+impl Downtime {
+    /// Returns the confidence interval in seconds, or the value twice if it has none.
+    pub fn range(&self) -> (f64, f64) {
+        self.seconds
+            .interval
+            .unwrap_or((self.seconds.value, self.seconds.value))
+    }
+}
+
+/// Returns one outage per episode, or none if the namespace has no such requests. Episodes share an
+/// outage that lasts from one into the next.
+pub(crate) fn outages(
+    trials: &CaseTrials,
+    phases: &Phases,
+    namespace: NamespaceIx,
+    op: OpKind,
+) -> Vec<Outage> {
+    let case = trials.case;
+    let by_location = series_by_location(trials, namespace, op);
+    if by_location.is_empty() {
+        return Vec::new();
+    }
+
+    let mut combined = vec![RequestSeries::default(); trials.trials.len()];
+    for (_, local) in &by_location {
+        for (sum, series) in combined.iter_mut().zip(local) {
+            sum.merge(series);
+        }
+    }
+    let combined = Vec::from_iter(&combined);
+
+    let incidents = case.timed_incidents();
+    let measure = |episode: &Episode, baseline: &[usize]| {
+        let timer = OutageTimer {
+            grid: &phases.grid,
+            episode,
+            baseline,
+            has_closed_loop: case.clients(namespace).any(Population::has_closed_loop),
+            weight: case
+                .typical_weights(namespace)
+                .without_gaps()
+                .of(OpLabel::Op(op)),
+            analyses: trials.analyses,
+        };
+        let locations: Vec<_> = by_location
+            .iter()
+            .map(|(at, series)| (*at, timer.estimate(series)))
+            .collect();
+        let combined = timer.estimate(&combined);
+        Outage {
+            namespace,
+            op,
+            incidents: episode.names.iter().cloned().collect(),
+            worst: worst(combined, &locations, &incidents),
+            locations,
+            combined,
+            is_permanent: episode.has_permanent_fault,
+            start: episode.active.start,
+        }
+    };
+
+    let episodes = phases.grid.episodes();
+    let mut outages: Vec<Outage> = Vec::new();
+    for (last, episode) in episodes.iter().enumerate() {
+        let mut outage = measure(episode, &phases.aftermaths[last].baseline);
+        if outage.worst.seconds.is_lower_bound() && last + 1 < episodes.len() {
+            continue;
+        }
+
+        let first = outages.len();
+        if first < last {
+            let mut merged = episodes[first].clone();
+            for later in &episodes[first + 1..=last] {
+                merged.absorb(later);
+            }
+            outage = measure(&merged, &phases.aftermaths[first].baseline);
+        }
+        outages.resize(last + 1, outage);
+    }
+    outages
+}
+
+/// Returns each trial's series, for every location that sent such requests.
+fn series_by_location<'a>(
+    trials: &'a CaseTrials,
+    namespace: NamespaceIx,
+    op: OpKind,
+) -> Vec<(LocationIx, Vec<&'a RequestSeries>)> {
+    let tallies = trials.namespace_tallies(namespace.index());
+    let mut by_location = Vec::new();
+    for at in (0..trials.case.locations.len()).map(LocationIx::from_position) {
+        let health = tallies.iter().filter_map(|tally| tally.health.as_deref());
+        let series: Vec<_> = health
+            .map(|health| {
+                if op == OpKind::Read {
+                    &health.reads[at]
+                } else {
+                    &health.writes[at]
+                }
+            })
+            .collect();
+        if series.iter().any(|series| !series.started.is_empty()) {
+            by_location.push((at, series));
+        }
+    }
+    by_location
+}
+
+/// Picks the location with the highest lower bound, because the highest point estimate would
+/// usually be noise from a quiet location. The interval still covers the other locations.
+fn worst(
+    combined: Downtime,
+    locations: &[(LocationIx, Downtime)],
+    incidents: &[Incident],
+) -> Downtime {
+    // Combining helps with sparse traffic, but adds up outages that hit locations in turn.
+    let longest = locations
+        .iter()
+        .map(|&(_, local)| local)
+        .max_by(|a, b| a.range().1.total_cmp(&b.range().1));
+    let mut worst = longest
+        .filter(|local| local.range().1 < combined.seconds.value)
+        .unwrap_or(combined);
+
+    let mut ceiling = worst.range().1;
+    for (at, local) in locations {
+        if local.range().0 > worst.range().0 {
+            worst = *local;
+        }
+
+        let is_targeted = incidents
+            .iter()
+            .any(|incident| incident.locations.contains(at));
+        ceiling = ceiling.max(if is_targeted {
+            local.range().1
+        } else {
+            local.seconds.value
+        });
+    }
+
+    if let Some((_, high)) = &mut worst.seconds.interval {
+        *high = high.max(ceiling);
+    }
+    worst
+}
+
+/// Measures downtime in one episode and the calm after it.
+struct OutageTimer<'a> {
+    grid: &'a TimeGrid,
+    episode: &'a Episode,
+    baseline: &'a [usize],
+    has_closed_loop: bool,
+    /// How many requests a typical simulated one stands for.
+    weight: f64,
+    analyses: InterimAnalyses,
+}
+
+/// The downtime in one pooled series.
+#[derive(Default)]
+struct TimedOutage {
+    seconds: f64,
+    /// The bounds that the spacing and the number of requests allow.
+    at_least: f64,
+    at_most: f64,
+    /// The requests during the downtime.
+    requests: f64,
+    disruption: Option<Disruption>,
+    /// Whether service is still down when the calm ends.
+    is_ongoing: bool,
+}
+
+impl OutageTimer<'_> {
+    fn estimate(&self, trials: &[&RequestSeries]) -> Downtime {
+        /// Where requests are normally slow, only this many times their usual latency is a stall.
+        const SLOWDOWN: f64 = 3.0;
+
+        let usual_stall = self.usual_stall_seconds(trials);
+        if usual_stall.is_none() && !self.has_closed_loop {
+            return self.estimate_disruptions(trials);
+        }
+
+        let mut adjusted: Vec<RequestSeries> = trials.iter().copied().cloned().collect();
+        for series in &mut adjusted {
+            series.disruptions.retain(|_, disruption| {
+                if usual_stall.is_some_and(|usual| disruption.stall_seconds() < SLOWDOWN * usual) {
+                    disruption.stalled = 0;
+                }
+                // A blocked client sends no further requests that would reveal the outage.
+                if self.has_closed_loop {
+                    disruption.until = disruption.ended;
+                }
+                disruption.requests() > 0
+            });
+        }
+        self.estimate_disruptions(&Vec::from_iter(&adjusted))
+    }
+
+    /// Returns the mean length of a stall, if most requests stall even before the incident.
+    fn usual_stall_seconds(&self, trials: &[&RequestSeries]) -> Option<f64> {
+        let (mut started, mut stalled, mut seconds) = (0, 0, 0.0);
+        for series in trials {
+            for &bin in self.baseline {
+                started += series.started.get(bin).unwrap_or(&0);
+                if let Some(disruption) = series.disruptions.get(&bin) {
+                    stalled += disruption.stalled;
+                    seconds += disruption.stalled as f64 * disruption.stall_seconds();
+                }
+            }
+        }
+        (stalled > started / 2).then(|| seconds / stalled as f64)
+    }
+
+    fn estimate_disruptions(&self, trials: &[&RequestSeries]) -> Downtime {
+        let outage = self.time_outages(trials);
+        let mut replicates = vec![0.0; trials.len().min(MAX_BATCHES)];
+        if outage.seconds > 0.0 {
+            for (omitted, replicate) in replicates.iter_mut().enumerate() {
+                let kept = (0..trials.len()).filter(|trial| trial % MAX_BATCHES != omitted);
+                *replicate = self
+                    .time_outages(&kept.map(|trial| trials[trial]).collect::<Vec<_>>())
+                    .seconds;
+            }
+        }
+
+        let mut seconds =
+            Estimate::without_interval(outage.seconds, trials.len(), trials.len() as u64);
+        seconds.interval = jackknife_margin(&replicates, self.analyses).map(|margin| {
+            (
+                outage.at_least.min(outage.seconds - margin).max(0.0),
+                outage.at_most.max(outage.seconds + margin),
+            )
+        });
+        if outage.is_ongoing {
+            seconds = seconds.into_lower_bound();
+        }
+
+        Downtime {
+            seconds,
+            requests: outage.requests,
+            failed: outage.disruption.map_or(0, |all| all.failed),
+            stalled: outage.disruption.map_or(0, |all| all.stalled),
+            until: outage.disruption.map_or(Time::MIN, |all| all.until),
+        }
+    }
+
+    fn time_outages(&self, trials: &[&RequestSeries]) -> TimedOutage {
+        let normal: Counts = RequestSeries::pooled_counts(trials, self.baseline, self.weight)
+            .into_iter()
+            .sum();
+        let limit = (normal.rate() + MAX_DISRUPTED).min(1.0 - MAX_DISRUPTED);
+
+        let Episode {
+            active, calm_until, ..
+        } = self.episode;
+        let mut runs = self.runs(trials, active.clone());
+        runs.extend(self.runs(trials, active.end..*calm_until));
+
+        let mut outage = TimedOutage::default();
+        for adjacent in runs.chunk_by(|a, b| a.counts.rate() > limit && b.counts.rate() > limit) {
+            let run = Run {
+                times: adjacent[0].times.start..adjacent[adjacent.len() - 1].times.end,
+                counts: adjacent.iter().map(|run| run.counts).sum(),
+            };
+            let is_down = run.counts.rate() > limit;
+            let is_certain = run.counts.evidence_against(limit) >= MIN_EVIDENCE;
+
+            // Faults lift at the end of a trial, so its last requests have no time to stall.
+            let last_bin = self.grid.bin_at(calm_until.earlier_by(STALL_TIME));
+            let reaches_end = run.times.end >= self.grid.bin_times(last_bin).start;
+            outage.is_ongoing |= is_down && is_certain && reaches_end;
+            if is_down {
+                self.add_down_run(&mut outage, trials, &run, is_certain);
+            } else {
+                outage.at_most += self.hidden_seconds(&run, is_certain);
+            }
+        }
+        outage
+    }
+
+    fn runs(&self, trials: &[&RequestSeries], times: Range<Time>) -> Vec<Run> {
+        let bins: Vec<usize> = self.grid.bins_in(times).collect();
+        let counts = RequestSeries::pooled_counts(trials, &bins, self.weight);
+        constant_runs(&counts)
+            .into_iter()
+            .map(|run| Run {
+                times: self.grid.bin_times(bins[run.start]).start
+                    ..self.grid.bin_times(bins[run.end - 1]).end,
+                counts: counts[run].iter().copied().sum(),
+            })
+            .collect()
+    }
+
+    /// Returns how much downtime could hide in a run that looks healthy.
+    fn hidden_seconds(&self, run: &Run, is_certain: bool) -> f64 {
+        // A calm without any errors gives no reason to suspect an outage.
+        let is_calm = run.times.start >= self.episode.active.end && !self.episode.is_step_change();
+        if is_calm && run.counts.events == 0.0 {
+            return 0.0;
+        }
+
+        let fraction = if is_certain {
+            (UNSEEN_GAPS / run.counts.exposure).min(1.0)
+        } else {
+            1.0
+        };
+        fraction * run.seconds()
+    }
+
+    fn add_down_run(
+        &self,
+        outage: &mut TimedOutage,
+        trials: &[&RequestSeries],
+        run: &Run,
+        is_certain: bool,
+    ) {
+        /// A trial with this many simulated errors can be timed on its own.
+        const ENOUGH_ERRORS: f64 = 10.0;
+
+        let bins = self.grid.bins_in(run.times.clone());
+        let by_trial: Vec<Disruption> = trials
+            .iter()
+            .filter_map(|series| series.disruption_in(bins.clone()))
+            .collect();
+        let Some(pooled) = by_trial.iter().copied().reduce(Disruption::and) else {
+            return;
+        };
+
+        // On average, an outage extends one gap beyond its first error and one beyond its last.
+        let gap = run.seconds() / (run.counts.events + 1.0);
+        let envelope = (pooled.seconds() + 2.0 * gap).min(run.seconds().max(pooled.seconds()));
+
+        // An election takes longer in some trials than in others, and the envelope is the longest.
+        let errors_per_trial = run.counts.events / by_trial.len() as f64;
+        let mut seconds = envelope;
+        if errors_per_trial >= ENOUGH_ERRORS {
+            let observed =
+                by_trial.iter().map(Disruption::seconds).sum::<f64>() / trials.len() as f64;
+            seconds = envelope.min(observed * errors_per_trial / (errors_per_trial - 2.0));
+        }
+
+        outage.seconds += seconds;
+        outage.at_least += if is_certain {
+            seconds.min(pooled.seconds())
+        } else {
+            0.0
+        };
+        outage.at_most += seconds + UNSEEN_GAPS * gap;
+        outage.requests +=
+            (run.counts.exposure * self.weight * (seconds / run.seconds().max(envelope)))
+                .max(pooled.requests() as f64);
+        outage.disruption = Some(
+            outage
+                .disruption
+                .map_or(pooled, |earlier| earlier.and(pooled)),
+        );
+    }
+}
+
+/// Consecutive bins, with their disrupted and total requests.
+struct Run {
+    times: Range<Time>,
+    counts: Counts,
+}
+
+impl Run {
+    fn seconds(&self) -> f64 {
+        self.times.end.since(self.times.start).as_secs_f64()
+    }
+}

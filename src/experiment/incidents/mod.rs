@@ -1,0 +1,37 @@
+//! Measures what incidents do, in terms that don't depend on the trial length.
+//!
+//! A 30-second outage is 25% errors in a two-minute trial and 5% in a ten-minute one. So a case
+//! with incidents reports durations and counts per incident, and everything else per phase.
+//!
+//! `recovery.rs` finds when the system is back to normal, `phases.rs` splits the measurements at
+//! that point, and `downtime.rs` finds when clients couldn't get service.
+
+pub(crate) mod downtime;
+pub(crate) mod phases;
+pub(crate) mod recovery;
+
+use edgelag_sim::counters::Merge;
+
+/// Trials are pooled into at most this many batches, which bounds the cost of the jackknife.
+const MAX_BATCHES: usize = 10;
+
+/// Deals trials into batches round-robin, and merges each batch.
+fn into_batches<'a, T: Merge + Clone + 'a>(trials: impl Iterator<Item = &'a T>) -> Vec<T> {
+    let mut batches: Vec<T> = Vec::new();
+    for (position, trial) in trials.enumerate() {
+        match batches.get_mut(position % MAX_BATCHES) {
+            Some(batch) => batch.merge(trial),
+            None => batches.push(trial.clone()),
+        }
+    }
+    batches
+}
+
+/// Iterates over all batches except `omitted`.
+fn leave_out<T>(batches: &[T], omitted: Option<usize>) -> impl Iterator<Item = &T> {
+    batches
+        .iter()
+        .enumerate()
+        .filter(move |&(position, _)| Some(position) != omitted)
+        .map(|(_, batch)| batch)
+}

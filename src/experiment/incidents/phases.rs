@@ -1,0 +1,231 @@
+//! Groups the segments of a case's trials into phases.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::Duration;
+use edgelag_model::case::{Case, Episode, Phase, SegmentPosition, Stage, TimeGrid};
+
+use super::recovery::{Aftermath, aftermaths};
+use crate::scope::Scope;
+use crate::trials::{CaseTrials, EffectiveSample};
+
+/// The phases of a case, as its trials revealed them.
+pub(crate) struct Phases {
+    pub(crate) grid: TimeGrid,
+    /// One for each episode of the grid.
+    pub(crate) aftermaths: Vec<Aftermath>,
+    /// The segments of each phase. Phases that take no time are absent.
+    segments: BTreeMap<Phase, Vec<usize>>,
+}
+
+impl Phases {
+    pub(crate) fn new(trials: &CaseTrials) -> Phases {
+        let grid = TimeGrid::new(trials.case);
+        let aftermaths = aftermaths(trials, &grid);
+        let stages = segment_stages(&grid, &aftermaths);
+
+        let mut segments: BTreeMap<Phase, Vec<usize>> = BTreeMap::new();
+        for (index, (segment, stage)) in grid.segments().iter().zip(stages).enumerate() {
+            let mut add = |phase| segments.entry(phase).or_default().push(index);
+            let is_transient = matches!(stage, Stage::During | Stage::Recovery);
+
+            if !aftermaths.is_empty() {
+                add(Phase::for_all(stage));
+            }
+            if is_transient {
+                for name in &segment.names {
+                    add(Phase {
+                        incident: Some(name.clone()),
+                        stage,
+                    });
+                }
+            } else if segment.in_busiest_hour {
+                add(Phase::for_all(Stage::BusiestHour));
+            }
+        }
+        Phases {
+            grid,
+            aftermaths,
+            segments,
+        }
+    }
+
+    /// Iterates over the phases in the order of `summary.csv`.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Phase> {
+        self.segments.keys()
+    }
+
+    pub(crate) fn has_incidents(&self) -> bool {
+        !self.aftermaths.is_empty()
+    }
+
+    /// Returns the segments of a phase, or none if the case lacks it.
+    pub(crate) fn segments(&self, phase: &Phase) -> &[usize] {
+        self.segments.get(phase).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the phase that shows normal operation in a case with incidents.
+    pub(crate) fn normal(&self) -> Phase {
+        let before = Phase::for_all(Stage::Before);
+        if self.segments.contains_key(&before) {
+            before
+        } else {
+            Phase::for_all(Stage::After)
+        }
+    }
+
+    /// Lists the phases in which thresholds must hold, where `None` is the whole run.
+    ///
+    /// Each incident counts separately, so that a long peak can't dilute a short outage.
+    pub(crate) fn judged(&self) -> Vec<Option<Phase>> {
+        let is_split = |phase: &Phase| {
+            phase.incident.is_none()
+                && self
+                    .iter()
+                    .any(|other| other.stage == phase.stage && other.incident.is_some())
+        };
+        let mut judged: Vec<_> = self
+            .iter()
+            .filter(|phase| !is_split(phase))
+            .cloned()
+            .map(Some)
+            .collect();
+        if !self.has_incidents() {
+            judged.insert(0, None);
+        }
+        judged
+    }
+
+    /// Returns the bins of a phase, or of all the measured time for `None`.
+    pub(crate) fn measured_bins(&self, case: &Case, phase: Option<&Phase>) -> Vec<usize> {
+        match phase {
+            Some(phase) => self.bins(self.segments(phase)),
+            None => self.grid.bins_in(case.warmup..case.duration).collect(),
+        }
+    }
+
+    /// Returns the bins of these segments in time order.
+    pub(crate) fn bins(&self, segments: &[usize]) -> Vec<usize> {
+        (0..self.grid.bin_count())
+            .filter(|&bin| {
+                self.grid
+                    .bin_segment(bin)
+                    .is_some_and(|segment| segments.contains(&segment))
+            })
+            .collect()
+    }
+}
+
+fn segment_stages(grid: &TimeGrid, aftermaths: &[Aftermath]) -> Vec<Stage> {
+    let mut stages: Vec<Option<Stage>> = vec![None; grid.segments().len()];
+    for (episode, aftermath) in grid.episodes().iter().zip(aftermaths) {
+        let bins = grid.bins_in(episode.active.start..episode.calm_until);
+        for segment in bins.filter_map(|bin| grid.bin_segment(bin)) {
+            let stage = match grid.segments()[segment].position {
+                SegmentPosition::Calm(elapsed) => {
+                    calm_stage(episode, elapsed, aftermath, aftermaths.len() > 1)
+                }
+                SegmentPosition::BeforeFirst | SegmentPosition::Active => Stage::During,
+            };
+            // Repeats of an incident share their segments, so the slowest recovery decides.
+            stages[segment] = Some(stages[segment].map_or(stage, |other| other.min(stage)));
+        }
+    }
+    stages
+        .into_iter()
+        .map(|stage| stage.unwrap_or(Stage::Before))
+        .collect()
+}
+
+fn calm_stage(
+    episode: &Episode,
+    elapsed: Duration,
+    aftermath: &Aftermath,
+    has_other_episodes: bool,
+) -> Stage {
+    let Aftermath {
+        settling_time,
+        error_time,
+        ..
+    } = *aftermath;
+    let is_settled = elapsed >= settling_time;
+    if !episode.is_step_change() {
+        return if is_settled {
+            Stage::After
+        } else {
+            Stage::Recovery
+        };
+    }
+
+    // Origin load can take minutes to settle, which must not dilute the initial errors.
+    if !is_settled && error_time > Duration::ZERO && elapsed >= error_time {
+        return Stage::Recovery;
+    }
+
+    // A permanent fault without a transient is one steady phase, which more time can't dilute.
+    let is_uniform = episode.has_permanent_fault && settling_time == Duration::ZERO;
+    if !is_settled || is_uniform || elapsed == Duration::ZERO {
+        Stage::During
+    } else if has_other_episodes && !episode.has_permanent_fault {
+        Stage::Before
+    } else {
+        Stage::After
+    }
+}
+
+/// The measurements of one phase, or of whole trials.
+pub(crate) struct PhaseTrials<'a> {
+    pub(crate) whole: &'a CaseTrials<'a>,
+    pub(crate) grid: &'a TimeGrid,
+    pub(crate) phase: Option<Phase>,
+    /// In time order.
+    pub(crate) bins: Vec<usize>,
+    restricted: Option<CaseTrials<'a>>,
+}
+
+impl<'a> PhaseTrials<'a> {
+    /// Selects a phase, or all of the measured time for `None`.
+    pub(crate) fn new(
+        whole: &'a CaseTrials<'a>,
+        phases: &'a Phases,
+        phase: Option<&Phase>,
+    ) -> PhaseTrials<'a> {
+        let segments = phase.map(|phase| phases.segments(phase));
+        let bins = phases.measured_bins(whole.case, phase);
+        PhaseTrials {
+            whole,
+            grid: &phases.grid,
+            phase: phase.cloned(),
+            bins,
+            restricted: segments.map(|segments| whole.restricted_to(segments)),
+        }
+    }
+
+    pub(crate) fn trials(&self) -> &CaseTrials<'a> {
+        self.restricted.as_ref().unwrap_or(self.whole)
+    }
+
+    pub(crate) fn seconds(&self) -> f64 {
+        self.bins
+            .iter()
+            .map(|&bin| self.grid.bin_width(bin).as_secs_f64())
+            .sum()
+    }
+
+    /// Adds the phase to a scope.
+    pub(crate) fn scope(&self, scope: Scope) -> Scope {
+        scope.with_phase(self.phase.clone())
+    }
+
+    /// Scales the effective sample of whole trials down to the phase.
+    pub(crate) fn narrow(&self, sample: EffectiveSample) -> EffectiveSample {
+        let Some(phase) = &self.phase else {
+            return sample;
+        };
+
+        let case = self.whole.case;
+        sample
+            .during(self.seconds() / case.duration.since(case.warmup).as_secs_f64())
+            .in_stage(phase.stage)
+    }
+}

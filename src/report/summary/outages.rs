@@ -1,0 +1,447 @@
+//! Words what an on-call engineer asks first: how long reads and writes were down, for whom, and
+//! what was lost.
+
+use itertools::Itertools;
+
+use edgelag_base::LocationIx;
+use edgelag_experiment::{CaseResults, Downtime, MetricValue, Outage, has_gap};
+use edgelag_model::case::{
+    Case, Coverage, IncidentKind, MetricKey, MetricName, MetricSelector, OpLabel, Period,
+};
+use edgelag_model::workload::OpKind;
+
+use super::labels::short;
+use super::sheet::{Role, Series};
+use super::text::{counted, list};
+use super::{DecidedRun, MAX_LINES};
+use crate::text::format::capitalized;
+use crate::text::numbers::{amount, number, percent};
+
+/// From this fraction of disrupted requests, an outage is total instead of partial.
+const TOTAL_OUTAGE: f64 = 0.9;
+
+/// A sentence counts more locations than this instead of naming them.
+const MAX_NAMED_LOCATIONS: usize = 3;
+
+/// The summary lines about a run's incidents.
+#[derive(Default)]
+pub(super) struct Damage {
+    /// The worst downtime and the worst data loss, if there is any.
+    pub(super) headlines: Vec<String>,
+    /// The milder outages and what went well, for when the summary has room.
+    pub(super) details: Vec<String>,
+    has_downtime: bool,
+}
+
+impl Damage {
+    pub(super) fn new(run: &DecidedRun) -> Damage {
+        // Once an objective has chosen, the other cases no longer matter.
+        let chosen = &run.decision.chosen;
+        let cases = (0..run.decision.candidates.len())
+            .filter(|case| chosen.is_empty() || chosen.contains(case));
+        let cases = cases
+            .filter(|&case| run.candidate(case).value(MetricKey::DOWNTIME).is_ok())
+            .collect_vec();
+
+        let outages = cases.iter().map(|&case| CaseOutage::new(run, case));
+        let mut ranked = outages
+            .sorted_by(|a, b| b.severity().total_cmp(&a.severity()))
+            .collect_vec();
+        let has_downtime = ranked
+            .first()
+            .is_some_and(|worst| !worst.clauses.is_empty());
+        let has_fault = run
+            .cases()
+            .iter()
+            .flat_map(|case| case.timed_incidents())
+            .any(|incident| matches!(incident.kind, IncidentKind::Fault(_)));
+
+        let mut details = Vec::new();
+        while !ranked.is_empty() && (has_downtime || has_fault) {
+            let worst = ranked.remove(0);
+            let alike = ranked
+                .extract_if(.., |other| other.resembles(&worst))
+                .map(|other| other.case);
+            let group = alike.chain([worst.case]).sorted().collect_vec();
+            details.push(for_cases(run, &group, &worst.sentence(run)));
+        }
+        // With many different outages, the worst and the mildest give the range.
+        if details.len() > MAX_LINES {
+            details.drain(1..details.len() - 1);
+        }
+
+        let mut headlines = Vec::from_iter(has_downtime.then(|| details.remove(0)));
+        let loses_writes = cases.iter().any(|&case| {
+            run.candidate(case)
+                .value(MetricKey::LOST_WRITES)
+                .is_ok_and(|lost| lost.value() > 0.0)
+        });
+        if loses_writes {
+            headlines.extend(data_loss(run, &cases));
+        } else {
+            details.extend(data_loss(run, &cases));
+        }
+        Damage {
+            headlines,
+            details,
+            has_downtime,
+        }
+    }
+
+    /// Returns true if a line about `series` would repeat these lines.
+    pub(super) fn covers(&self, series: &Series) -> bool {
+        let metric = series.metric();
+        let is_stated = match metric.name {
+            MetricName::Recovery => false,
+            MetricName::ErrorRate | MetricName::Throughput => self.has_downtime,
+            _ => metric.coverage() == Coverage::Incident,
+        };
+        is_stated && matches!(series.role, Role::Default | Role::Harm)
+    }
+}
+
+/// Says which cases a sentence is about.
+fn for_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
+    match cases.len() {
+        _ if run.is_single() => capitalized(sentence),
+        count if count == 1 || count < run.decision.candidates.len() => {
+            format!("With {}, {sentence}", run.names.alternatives(cases))
+        }
+        2 => format!("In both cases, {sentence}"),
+        _ => format!("In all cases, {sentence}"),
+    }
+}
+
+/// Returns `None` unless an incident puts acknowledged writes at risk.
+fn data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
+    let metric = MetricKey::LOST_WRITES;
+    let values = cases
+        .iter()
+        .filter_map(|&case| Some((case, run.candidate(case).value(metric).ok()?)))
+        .collect_vec();
+    let (_, worst) = values
+        .iter()
+        .max_by(|(_, a), (_, b)| a.value().total_cmp(&b.value()))?;
+    let cases_near = |count: f64| {
+        values
+            .iter()
+            .filter(|(_, value)| !has_gap(metric, value.value(), count))
+            .map(|&(case, _)| case)
+            .collect_vec()
+    };
+
+    let lossless = cases_near(0.0);
+    if worst.value() == 0.0 {
+        let is_guaranteed = values.iter().all(|(_, value)| value.is_guaranteed);
+        return Some(for_cases(
+            run,
+            &lossless,
+            if is_guaranteed {
+                "no acknowledged write is lost"
+            } else {
+                "no lost writes seen"
+            },
+        ));
+    }
+
+    let sentence = format!(
+        "{} acknowledged writes{} are lost",
+        run.number_text(metric, worst),
+        run.qualifiers(&metric.into(), Some(worst))
+    );
+    let mut line = for_cases(run, &cases_near(worst.value()), &sentence);
+    if worst.value() < 10.0 {
+        line += " on average";
+    }
+    if !lossless.is_empty() {
+        line += &format!("; no loss seen with {}", run.names.group(&lossless));
+    }
+    Some(line)
+}
+
+/// The longest read outage and the longest write outage of one case.
+struct CaseOutage {
+    case: usize,
+    clauses: Vec<Clause>,
+}
+
+impl CaseOutage {
+    fn new(run: &DecidedRun, case: usize) -> CaseOutage {
+        let longest = |op| {
+            let outages = run.candidate(case).cases.iter().flat_map(|results| {
+                results
+                    .summary
+                    .outages
+                    .iter()
+                    .map(move |outage| (results, outage))
+            });
+            let (results, outage) = outages
+                .filter(|(_, outage)| outage.op == op && outage.worst.seconds.value > 0.0)
+                .max_by(|(_, a), (_, b)| a.worst.seconds.value.total_cmp(&b.worst.seconds.value))?;
+            Clause::new(
+                run,
+                results,
+                outage,
+                run.candidate(case).assessment.overloaded.is_some(),
+            )
+        };
+
+        let mut clauses = [OpKind::Read, OpKind::Write]
+            .into_iter()
+            .filter_map(longest)
+            .collect_vec();
+        // A blip next to a real outage is left to the table.
+        let longest_seconds = clauses
+            .iter()
+            .map(|clause| clause.downtime.value())
+            .fold(0.0, f64::max);
+        clauses.retain(|clause| clause.downtime.value() >= longest_seconds / 10.0);
+
+        if let [reads, writes] = &mut clauses[..]
+            && reads.resembles(writes)
+        {
+            reads.ops.push(OpKind::Write);
+            reads.failures += writes.failures;
+            if writes.downtime.value() > reads.downtime.value() {
+                reads.downtime = writes.downtime.clone();
+            }
+            clauses.truncate(1);
+        }
+        CaseOutage { case, clauses }
+    }
+
+    fn severity(&self) -> f64 {
+        self.clauses
+            .iter()
+            .map(|clause| clause.downtime.value() * clause.disrupted * clause.ops.len() as f64)
+            .sum()
+    }
+
+    fn resembles(&self, other: &CaseOutage) -> bool {
+        self.clauses.len() == other.clauses.len()
+            && self.clauses.iter().zip(&other.clauses).all(|(a, b)| {
+                a.ops == b.ops
+                    && a.resembles(b)
+                    && !has_gap(MetricKey::FAILED_REQUESTS, a.failures, b.failures)
+            })
+    }
+
+    fn sentence(&self, run: &DecidedRun) -> String {
+        if self.clauses.is_empty() {
+            return "no downtime seen".to_owned();
+        }
+        self.clauses
+            .iter()
+            .map(|clause| clause.text(run))
+            .join("; ")
+    }
+}
+
+/// One outage, ready to be worded.
+struct Clause {
+    ops: Vec<OpKind>,
+    /// Such as ` in sessions`. Empty if the case has one namespace.
+    namespace: String,
+    /// Such as ` in Tokyo`.
+    locations: String,
+    /// The longest downtime at the other locations, in seconds.
+    elsewhere: f64,
+    /// Such as ` during cable-cut`.
+    incidents: String,
+    downtime: MetricValue,
+    /// The fraction of requests that fail or stall at the affected locations.
+    disrupted: f64,
+    /// How many of those fail, as a fraction.
+    failing: f64,
+    /// The number of failed requests in the whole incident.
+    failures: f64,
+    /// False if a permanent fault or an overload would keep an ongoing outage from ever ending.
+    can_recover: bool,
+}
+
+impl Clause {
+    fn new(
+        run: &DecidedRun,
+        results: &CaseResults,
+        outage: &Outage,
+        is_overloaded: bool,
+    ) -> Option<Clause> {
+        let case = results.case;
+        let namespace = &case.namespaces[outage.namespace].name;
+        let is_named = !case.separate_incidents().is_empty();
+        let value = |metric: MetricKey| {
+            let period = if is_named {
+                Period::during(&outage.incidents[0])
+            } else {
+                Period::Worst
+            };
+            results
+                .metrics()
+                .get(
+                    MetricSelector::new(metric.with_op(OpLabel::Op(outage.op)))
+                        .in_namespace(namespace)
+                        .in_period(period),
+                )
+                .ok()
+        };
+
+        let reach = Reach::new(outage);
+        let total = |count: fn(&Downtime) -> f64| reach.total(count);
+        let names = outage
+            .incidents
+            .iter()
+            .map(|name| short(name))
+            .collect_vec();
+        let is_one_of_several = is_named && names.len() < case.separate_incidents().len();
+
+        let disrupted = total(|local| (local.failed + local.stalled) as f64);
+        Some(Clause {
+            ops: vec![outage.op],
+            namespace: if case.namespaces.len() > 1 {
+                format!(" in {}", short(namespace))
+            } else {
+                String::new()
+            },
+            locations: reach.text(run, case),
+            elsewhere: reach.elsewhere,
+            incidents: if is_one_of_several {
+                format!(" during {}", list(&names))
+            } else {
+                String::new()
+            },
+            downtime: value(MetricKey::DOWNTIME)?,
+            disrupted: disrupted / total(|local| local.requests),
+            can_recover: !outage.is_permanent && !is_overloaded,
+            failing: total(|local| local.failed as f64) / disrupted,
+            failures: value(MetricKey::FAILED_REQUESTS)?.value(),
+        })
+    }
+
+    fn resembles(&self, other: &Clause) -> bool {
+        self.namespace == other.namespace
+            && self.locations == other.locations
+            && self.incidents == other.incidents
+            && !has_gap(MetricKey::DOWNTIME, self.elsewhere, other.elsewhere)
+            && self.downtime.is_at_least == other.downtime.is_at_least
+            && !has_gap(
+                MetricKey::DOWNTIME,
+                self.downtime.value(),
+                other.downtime.value(),
+            )
+            && !has_gap(MetricKey::READ_ERROR_RATE, self.disrupted, other.disrupted)
+    }
+
+    /// Returns text such as `writes are down for 31 s in Tokyo, and 60,000 fail`.
+    fn text(&self, run: &DecidedRun) -> String {
+        let requests = self
+            .ops
+            .iter()
+            .map(|op| format!("{}s", op.name()))
+            .join(" and ")
+            + &self.namespace;
+        let verb = match self.failing {
+            TOTAL_OUTAGE.. => "fail",
+            0.0 => "stall",
+            _ => "fail or stall",
+        };
+        let is_total = self.disrupted >= TOTAL_OUTAGE && self.failing > 0.0;
+        let what = if is_total {
+            format!("{requests} are down")
+        } else {
+            format!("{} of {requests} {verb}", percent(self.disrupted))
+        };
+
+        let mut circumstances = self.locations.clone();
+        if self.elsewhere > 0.0 {
+            circumstances += &format!(
+                " and up to {} elsewhere",
+                amount(MetricKey::DOWNTIME, self.elsewhere)
+            );
+        }
+        circumstances += &self.incidents;
+
+        let time = run.number_text(
+            MetricKey::DOWNTIME.with_op(OpLabel::Op(self.ops[0])),
+            &self.downtime,
+        );
+        let ending = match number(self.failures.round()) {
+            _ if self.downtime.is_at_least && !self.can_recover => ", and don't recover".to_owned(),
+            _ if self.failures < 1.0 || self.downtime.is_at_least => String::new(),
+            count if is_total => format!(", and {count} fail"),
+            count => format!(", causing {}", counted(&count, "error")),
+        };
+        format!("{what} for {time}{circumstances}{ending}")
+    }
+}
+
+/// The locations that an outage hits hardest.
+struct Reach<'a> {
+    outage: &'a Outage,
+    /// Empty if traffic is too sparse to time the outage at any single location.
+    hardest_hit: Vec<(LocationIx, Downtime)>,
+    /// The longest downtime at the other locations, in seconds.
+    elsewhere: f64,
+}
+
+impl<'a> Reach<'a> {
+    fn new(outage: &'a Outage) -> Reach<'a> {
+        /// Shorter downtime at other locations is left to the tables.
+        const MIN_SECONDS: f64 = 3.0;
+
+        let confirmed = outage
+            .locations
+            .iter()
+            .copied()
+            .filter(|(_, local)| local.range().0 > 0.0);
+        let (hardest_hit, others): (Vec<_>, Vec<_>) =
+            confirmed.partition(|(_, local)| local.range().1 >= outage.worst.seconds.value / 2.0);
+        let elsewhere = others
+            .iter()
+            .map(|(_, local)| local.seconds.value)
+            .filter(|&seconds| seconds >= MIN_SECONDS)
+            .fold(0.0, f64::max);
+        Reach {
+            outage,
+            hardest_hit,
+            elsewhere,
+        }
+    }
+
+    fn total(&self, count: fn(&Downtime) -> f64) -> f64 {
+        if self.hardest_hit.is_empty() {
+            return count(&self.outage.worst);
+        }
+        self.hardest_hit.iter().map(|(_, local)| count(local)).sum()
+    }
+
+    /// Quiet locations can't confirm an outage, so their combined requests decide.
+    fn is_everywhere(&self) -> bool {
+        let Outage {
+            worst,
+            combined,
+            locations,
+            ..
+        } = self.outage;
+        let is_possible = locations
+            .iter()
+            .all(|(_, local)| local.range().1 >= worst.seconds.value / 2.0);
+        let is_total =
+            (combined.failed + combined.stalled) as f64 > TOTAL_OUTAGE * combined.requests;
+        self.hardest_hit.len() == locations.len() || (is_possible && is_total)
+    }
+
+    fn text(&self, run: &DecidedRun, case: &Case) -> String {
+        let all = self.outage.locations.len();
+        let names = self
+            .hardest_hit
+            .iter()
+            .map(|(at, _)| run.names.location(&case.locations[*at].name));
+        match names.len() {
+            _ if all == 1 => String::new(),
+            _ if self.is_everywhere() => " everywhere".to_owned(),
+            0 => String::new(),
+            1..=MAX_NAMED_LOCATIONS => format!(" in {}", list(&names.collect_vec())),
+            count => format!(" in {count} of {all} locations"),
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Tracks a namespace's health in short time bins, which reveals downtime and recovery.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Duration, Time};
+use edgelag_model::workload::OpKind;
+use edgelag_stats::Counts;
+
+use super::{EndedOperation, Merge, merge_fields};
+
+/// A successful request that takes longer than this has stalled, and counts toward downtime.
+pub const STALL_TIME: Duration = Duration::from_nanos(1_000_000_000);
+
+/// Counters for each bin of the [`TimeGrid`](edgelag_model::case::TimeGrid).
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct HealthSeries {
+    pub bins: Vec<HealthBin>,
+    /// Indexed by location.
+    pub reads: Vec<RequestSeries>,
+    /// Indexed by location. Includes updates and deletes.
+    pub writes: Vec<RequestSeries>,
+}
+
+merge_fields!(HealthSeries {
+    bins,
+    reads,
+    writes
+});
+
+/// What happened in one bin, across all locations.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct HealthBin {
+    pub requests: u64,
+    /// Requests that failed or stalled.
+    pub disrupted: u64,
+    /// Reads and updates, including failed ones.
+    pub reads: u64,
+    /// Excludes reads that miss a lost write, which no recovery brings back.
+    pub stale: u64,
+    pub not_found: u64,
+    pub origin_requests: u64,
+    /// Writes that committed in this bin and were lost later.
+    pub lost_writes: u64,
+}
+
+merge_fields!(HealthBin {
+    requests,
+    disrupted,
+    reads,
+    stale,
+    not_found,
+    origin_requests,
+    lost_writes
+});
+
+/// One location's reads or writes, by the bin in which they started.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct RequestSeries {
+    /// Empty if the location sent no such requests.
+    pub started: Vec<u64>,
+    pub disruptions: BTreeMap<usize, Disruption>,
+}
+
+/// The requests in one bin that failed or stalled.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Disruption {
+    pub failed: u64,
+    pub stalled: u64,
+    /// When the first one started.
+    pub from: Time,
+    /// When the last one failed or became a stall. Using its start instead would make an outage
+    /// that holds requests appear one second too short.
+    pub until: Time,
+    /// When the last one got its response or error.
+    pub ended: Time,
+}
+
+impl HealthSeries {
+    pub(super) fn new(bins: usize, locations: usize) -> HealthSeries {
+        HealthSeries {
+            bins: vec![HealthBin::default(); bins],
+            reads: vec![RequestSeries::default(); locations],
+            writes: vec![RequestSeries::default(); locations],
+        }
+    }
+
+    pub(super) fn count_request(
+        &mut self,
+        bin: usize,
+        request: EndedOperation,
+        disruption: Option<Disruption>,
+    ) {
+        let series = match request.kind {
+            OpKind::Read => &mut self.reads[request.location],
+            OpKind::Write | OpKind::Update | OpKind::Delete => &mut self.writes[request.location],
+        };
+        series.started.resize(self.bins.len(), 0);
+        series.started[bin] += request.weight;
+
+        let counts = &mut self.bins[bin];
+        counts.requests += request.weight;
+        if matches!(request.kind, OpKind::Read | OpKind::Update) {
+            counts.reads += request.weight;
+        }
+        if let Some(disruption) = disruption {
+            counts.disrupted += request.weight;
+            series.add_disruption(bin, &disruption);
+        }
+    }
+
+    pub(super) fn is_compatible_with(&self, other: &HealthSeries) -> bool {
+        let is_valid = |series: &RequestSeries| {
+            [0, self.bins.len()].contains(&series.started.len())
+                && series
+                    .disruptions
+                    .keys()
+                    .all(|&bin| bin < series.started.len())
+        };
+        self.bins.len() == other.bins.len()
+            && self.reads.len() == other.reads.len()
+            && self.writes.len() == other.writes.len()
+            && self.reads.iter().chain(&self.writes).all(is_valid)
+    }
+}
+
+impl RequestSeries {
+    /// Returns the disrupted and total requests of several series in each of `bins`, divided by
+    /// `weight`.
+    pub fn pooled_counts(all: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
+        let mut counts = vec![Counts::default(); bins.len()];
+        for series in all.iter().filter(|series| !series.started.is_empty()) {
+            for (sum, &bin) in counts.iter_mut().zip(bins) {
+                sum.events +=
+                    series.disruptions.get(&bin).map_or(0, Disruption::requests) as f64 / weight;
+                sum.exposure += series.started[bin] as f64 / weight;
+            }
+        }
+        counts
+    }
+
+    /// Combines the disruptions in `bins`, if there are any.
+    pub fn disruption_in(&self, bins: Range<usize>) -> Option<Disruption> {
+        self.disruptions
+            .range(bins)
+            .map(|(_, &disruption)| disruption)
+            .reduce(Disruption::and)
+    }
+
+    fn add_disruption(&mut self, bin: usize, disruption: &Disruption) {
+        self.disruptions
+            .entry(bin)
+            .and_modify(|known| *known = known.and(*disruption))
+            .or_insert(*disruption);
+    }
+}
+
+impl Merge for RequestSeries {
+    fn merge(&mut self, other: &RequestSeries) {
+        self.started.merge(&other.started);
+        for (&bin, disruption) in &other.disruptions {
+            self.add_disruption(bin, disruption);
+        }
+    }
+}
+
+impl Disruption {
+    pub fn requests(&self) -> u64 {
+        self.failed + self.stalled
+    }
+
+    /// Returns roughly how many seconds the last request took, if it stalled.
+    pub fn stall_seconds(&self) -> f64 {
+        (self.ended.since(self.until) + STALL_TIME).as_secs_f64()
+    }
+
+    pub fn seconds(&self) -> f64 {
+        self.until.since(self.from).as_secs_f64()
+    }
+
+    #[must_use]
+    pub fn and(self, other: Disruption) -> Disruption {
+        Disruption {
+            failed: self.failed + other.failed,
+            stalled: self.stalled + other.stalled,
+            from: self.from.min(other.from),
+            until: self.until.max(other.until),
+            ended: self.ended.max(other.ended),
+        }
+    }
+}

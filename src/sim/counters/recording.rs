@@ -1,0 +1,271 @@
+//! Routes each of a namespace's events to its timeline, its health series, and its segment.
+//!
+//! A request normally belongs to the segment in which it started. But one that an incident catches
+//! in flight, and that then fails or stalls, belongs to the incident. Otherwise the calm before a
+//! fault would have errors, at a rate that depends on how long that calm is.
+
+use std::sync::Arc;
+
+use edgelag_base::{Duration, Failure, LocationIx, Time};
+use edgelag_model::case::{Case, TimeGrid};
+use edgelag_model::workload::OpKind;
+
+use super::{
+    CompletedRead, Disruption, EndedOperation, HealthBin, HealthSeries, NamespaceTally, STALL_TIME,
+    Segmented, SpreadWrite, TierOutcome,
+};
+
+impl Segmented<NamespaceTally> {
+    /// Creates empty counts. The `used` locations are reported even if nothing happens there.
+    pub fn for_namespace(
+        case: &Case,
+        grid: &Arc<TimeGrid>,
+        used: impl Iterator<Item = LocationIx>,
+    ) -> Self {
+        let mut total = NamespaceTally::new(case.locations.len(), used, case.duration);
+        if !grid.episodes().is_empty() {
+            total.health = Some(Box::new(HealthSeries::new(
+                grid.bin_count(),
+                case.locations.len(),
+            )));
+        }
+        Segmented::new(total, grid)
+    }
+
+    /// Returns true for a flow step that starts after the timeline ends.
+    #[inline]
+    fn is_after_end(&self, started_at: Time, measured: bool) -> bool {
+        !measured && started_at >= self.timeline.end()
+    }
+
+    fn ignores(&self, operation: EndedOperation) -> bool {
+        operation.weight == 0
+            || operation.invoked < Time::ZERO
+            || self.is_after_end(operation.invoked, operation.measured)
+    }
+
+    /// Counts a completed read, or the completed get of an update.
+    #[inline]
+    pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
+        if read.weight == 0
+            || read.invoked < Time::ZERO
+            || self.is_after_end(read.began, read.measured)
+        {
+            return;
+        }
+
+        // Zero latencies skip the histogram for speed, and `finish` adds them in bulk.
+        let slice = self.timeline.index(read.invoked);
+        if let Some(latency) = read.latency.filter(|&latency| latency != Duration::ZERO) {
+            let latencies = &mut self.total.timeline.slice_mut(slice).latency;
+            latencies.record_times(latency.as_nanos(), read.weight);
+        }
+        self.total.location(location).timeline[slice].count_read(read);
+
+        if read.measured {
+            self.total.count_measured_read(location, read);
+            if !self.segments.is_empty() {
+                self.count_read_in_segment(location, read);
+            }
+        }
+    }
+
+    #[inline(never)]
+    fn count_read_in_segment(&mut self, location: LocationIx, read: &CompletedRead) {
+        let request = EndedOperation {
+            location,
+            kind: read.kind,
+            invoked: read.began,
+            measured: true,
+            weight: read.weight,
+        };
+        // An update has no latency yet, because it ends with its put.
+        let time = match read.latency {
+            Some(latency) => self.track_request(request, read.began + latency, None),
+            None => read.began,
+        };
+
+        self.record_in_segment(time, |tally| tally.count_measured_read(location, read));
+        if let Some(bin) = self.health_at(time) {
+            bin.stale += u64::from(read.cause.is_some_and(|cause| !cause.is_loss())) * read.weight;
+            bin.not_found += u64::from(read.is_absent) * read.weight;
+        }
+    }
+
+    /// Counts a write, update, or delete that succeeds `now`.
+    pub(crate) fn count_write(&mut self, write: EndedOperation, now: Time) {
+        if self.ignores(write) {
+            return;
+        }
+
+        self.total.timeline.slice_at_mut(write.invoked).writes += write.weight;
+        if write.measured {
+            let time = self.track_request(write, now, None);
+            self.record(time, |tally| tally.count_latency(write, now));
+        }
+    }
+
+    /// Counts an operation that fails for good `now`. A failed read through a cache counts as a
+    /// miss.
+    pub(crate) fn count_failure(
+        &mut self,
+        operation: EndedOperation,
+        failure: Failure,
+        is_cached_read: bool,
+        now: Time,
+    ) {
+        if self.ignores(operation) {
+            return;
+        }
+
+        let EndedOperation {
+            location,
+            kind,
+            weight,
+            ..
+        } = operation;
+        let misses = u64::from(is_cached_read) * weight;
+        let slice = self.timeline.index(operation.invoked);
+        self.total
+            .timeline
+            .slice_mut(slice)
+            .count_failure(kind, weight);
+        self.total.location(location).timeline[slice]
+            .cached
+            .count_times(false, misses);
+
+        if operation.measured {
+            let time = self.track_request(operation, now, Some(failure));
+            self.record(time, |tally| {
+                let counts = tally.location(location);
+                counts.op_mut(kind).failed[failure as usize] += weight;
+                counts.first.count(TierOutcome::Miss, misses);
+            });
+        }
+    }
+
+    /// Adds a finished request to the health series, and returns the time that it's attributed to.
+    fn track_request(
+        &mut self,
+        request: EndedOperation,
+        now: Time,
+        failure: Option<Failure>,
+    ) -> Time {
+        let mut time = request.invoked;
+        let Some(health) = &mut self.total.health else {
+            return time;
+        };
+
+        let mut disruption = None;
+        if failure.is_some() || now.since(time) > STALL_TIME {
+            time = self.grid.interruption(time..now).unwrap_or(time);
+            let failed = u64::from(failure.is_some()) * request.weight;
+            disruption = Some(Disruption {
+                failed,
+                stalled: request.weight - failed,
+                from: time,
+                until: now.min(request.invoked + STALL_TIME).max(time),
+                ended: now,
+            });
+        }
+        health.count_request(self.grid.bin_at(time), request, disruption);
+        time
+    }
+
+    #[inline]
+    fn health_at(&mut self, time: Time) -> Option<&mut HealthBin> {
+        let health = self.total.health.as_mut()?;
+        Some(&mut health.bins[self.grid.bin_at(time)])
+    }
+
+    /// Counts a read that goes to the replicas `now`. `measured_at` is `None` during the warm-up.
+    #[inline]
+    pub(crate) fn count_origin_request(
+        &mut self,
+        measured_at: Option<LocationIx>,
+        now: Time,
+        weight: u64,
+    ) {
+        // Retries continue after the trial ends, and must not pile up in the last slice.
+        if (Time::ZERO..self.timeline.end()).contains(&now) {
+            self.total.timeline.slice_at_mut(now).origin += weight;
+            if let Some(bin) = self.health_at(now) {
+                bin.origin_requests += weight;
+            }
+        }
+        if let Some(location) = measured_at {
+            self.record(now, |tally| {
+                tally.location(location).origin_requests += weight;
+            });
+        }
+    }
+
+    pub(crate) fn count_retry(&mut self, request: EndedOperation, now: Time) {
+        let time = self
+            .grid
+            .interruption(request.invoked..now)
+            .unwrap_or(request.invoked);
+        self.record(time, |tally| {
+            tally
+                .location(request.location)
+                .op_mut(request.kind)
+                .retries += request.weight;
+        });
+    }
+
+    pub(crate) fn count_hedge(
+        &mut self,
+        location: LocationIx,
+        kind: OpKind,
+        now: Time,
+        weight: u64,
+    ) {
+        self.record(now, |tally| {
+            tally.location(location).op_mut(kind).hedges += weight;
+        });
+    }
+
+    pub(crate) fn count_lost_write(&mut self, committed: Time, weight: u64) {
+        self.total.lost_writes += weight;
+        if let Some(bin) = self.health_at(committed) {
+            bin.lost_writes += weight;
+        }
+    }
+
+    /// Counts the staleness windows of a tracked write, right-censored at `until`.
+    ///
+    /// An incident can prolong the windows that are open when it starts, so it gets their full
+    /// length. The calm before it sees them censored at that point.
+    pub(crate) fn count_followed(
+        &mut self,
+        readers: &[LocationIx],
+        write: &SpreadWrite,
+        until: Time,
+        weight: u64,
+    ) {
+        let closes_at = write.since.iter().copied().fold(write.committed, Time::max);
+        let episodes = self
+            .grid
+            .episodes_starting_in(write.committed..closes_at.min(until));
+        let [first, last] =
+            [episodes.first(), episodes.last()].map(|episode| Some(episode?.active.start));
+
+        self.record(last.unwrap_or(write.committed), |tally| {
+            tally.count_windows(readers, write, until, weight);
+        });
+        if let Some(start) = first {
+            self.record_in_segment(write.committed, |tally| {
+                tally.count_windows(readers, write, start, weight);
+            });
+        }
+    }
+
+    /// Computes the totals across locations at the end of a trial, or of one part of it.
+    pub(crate) fn finish(&mut self) {
+        self.total.add_up_locations();
+        self.total.timeline.finish(&self.total.all.timeline);
+        for segment in self.segments.iter_mut().flatten() {
+            segment.add_up_locations();
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Finds where the rate in a noisy time series changes.
+//!
+//! Comparing each bin with a limit doesn't work: short bins cross it by chance, and long bins blur
+//! the edges. Both methods here accumulate evidence across bins instead.
+
+use std::iter::Sum;
+use std::ops::{Add, Range, Sub};
+
+use edgelag_base::math::ln;
+
+/// A number of events, and the exposure (requests or seconds) in which they occurred.
+#[derive(Clone, Copy, PartialEq, Debug, Default)]
+pub struct Counts {
+    pub events: f64,
+    pub exposure: f64,
+}
+
+impl Counts {
+    /// Returns the events per unit of exposure, or 0 without any exposure.
+    pub fn rate(self) -> f64 {
+        if self.exposure > 0.0 {
+            self.events / self.exposure
+        } else {
+            0.0
+        }
+    }
+
+    /// Returns the binomial log-likelihood ratio of the observed rate against `probability`.
+    pub fn evidence_against(self, probability: f64) -> f64 {
+        let term = |count: f64, expected: f64| {
+            if count > 1e-9 * self.exposure {
+                count * ln(count / expected)
+            } else {
+                0.0
+            }
+        };
+        term(self.events, probability * self.exposure)
+            + term(
+                self.exposure - self.events,
+                (1.0 - probability) * self.exposure,
+            )
+    }
+}
+
+impl Add for Counts {
+    type Output = Counts;
+
+    fn add(self, other: Counts) -> Counts {
+        Counts {
+            events: self.events + other.events,
+            exposure: self.exposure + other.exposure,
+        }
+    }
+}
+
+impl Sub for Counts {
+    type Output = Counts;
+
+    fn sub(self, other: Counts) -> Counts {
+        Counts {
+            events: self.events - other.events,
+            exposure: self.exposure - other.exposure,
+        }
+    }
+}
+
+impl Sum for Counts {
+    fn sum<I: Iterator<Item = Counts>>(counts: I) -> Counts {
+        counts.fold(Counts::default(), Add::add)
+    }
+}
+
+/// Splits binomial counts into consecutive runs that each have a constant rate.
+///
+/// Uses binary segmentation (Scott and Knott, Biometrics 30, 1974).
+pub fn constant_runs(bins: &[Counts]) -> Vec<Range<usize>> {
+    let mut runs = Vec::new();
+    let mut pending = Vec::from_iter((!bins.is_empty()).then_some(0..bins.len()));
+    while let Some(run) = pending.pop() {
+        match best_split(&bins[run.clone()]) {
+            Some(length) => {
+                pending.extend([run.start + length..run.end, run.start..run.start + length]);
+            }
+            None => runs.push(run),
+        }
+    }
+    runs
+}
+
+/// Returns the number of bins before the most likely change, if that change is significant.
+fn best_split(bins: &[Counts]) -> Option<usize> {
+    /// The log-likelihood ratio that a split needs. A constant rate rarely reaches it anywhere.
+    const MIN_EVIDENCE: f64 = 7.0;
+
+    let total: Counts = bins.iter().copied().sum();
+    let rate = total.rate();
+    if rate <= 0.0 || rate >= 1.0 {
+        return None;
+    }
+
+    let mut split = None;
+    let mut strongest = MIN_EVIDENCE;
+    let mut left = Counts::default();
+    for (length, &bin) in (1..bins.len()).zip(bins) {
+        left = left + bin;
+        let evidence = left.evidence_against(rate) + (total - left).evidence_against(rate);
+        if evidence > strongest {
+            strongest = evidence;
+            split = Some(length);
+        }
+    }
+    split
+}
+
+/// A signal's normal rate, and how much it varies by chance.
+#[derive(Clone, Copy, Debug)]
+pub struct Baseline {
+    total: Counts,
+    /// The variance of the event count per unit of exposure.
+    dispersion: f64,
+}
+
+impl Baseline {
+    /// Estimates a baseline from independent batches. The variance is at least that of a Poisson
+    /// process whose events each count `weight` times.
+    pub fn new(batches: &[Counts], weight: f64) -> Baseline {
+        /// The rule of three: a baseline without events doesn't prove a rate of zero.
+        const UNSEEN_EVENTS: f64 = 3.0;
+
+        let total: Counts = batches.iter().copied().sum();
+        let squares: f64 = batches
+            .iter()
+            .map(|batch| (batch.events - total.rate() * batch.exposure).powi(2))
+            .sum();
+        let count = batches.len() as f64;
+        let variance = (squares * count / (count - 1.0).max(1.0))
+            .max(weight * (total.events + UNSEEN_EVENTS * weight));
+
+        Baseline {
+            total,
+            dispersion: if total.exposure > 0.0 {
+                variance / total.exposure
+            } else {
+                0.0
+            },
+        }
+    }
+
+    pub fn rate(self) -> f64 {
+        self.total.rate()
+    }
+
+    /// Returns how many more events `observed` has than the baseline predicts.
+    pub fn excess(self, observed: Counts) -> f64 {
+        observed.events - self.rate() * observed.exposure
+    }
+
+    /// Returns the standard error of [`Baseline::excess`], including the baseline's own error.
+    pub fn standard_error(self, exposure: f64) -> f64 {
+        if self.dispersion == 0.0 {
+            return 0.0;
+        }
+        (self.dispersion * exposure * (1.0 + exposure / self.total.exposure)).sqrt()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn per_hundred(events: &[f64]) -> Vec<Counts> {
+        events
+            .iter()
+            .map(|&events| Counts {
+                events,
+                exposure: 100.0,
+            })
+            .collect()
+    }
+
+    /// A rate of 30 in 100 has a standard deviation of 4.6, so only the steps are significant.
+    #[test]
+    fn steps_split_a_series_but_noise_does_not() {
+        let bins = per_hundred(&[100.0, 100.0, 26.0, 35.0, 31.0, 28.0, 0.0, 1.0]);
+        assert_eq!(constant_runs(&bins), [0..2, 2..6, 6..8]);
+    }
+
+    /// The difference of two Poisson counts with a mean of 47 + 3 has a variance of 100.
+    #[test]
+    fn the_standard_error_covers_both_counts() {
+        let baseline = Baseline::new(&per_hundred(&[23.5, 23.5]), 1.0);
+        assert_eq!(baseline.standard_error(200.0), 10.0);
+    }
+}

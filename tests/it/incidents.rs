@@ -1,0 +1,331 @@
+//! Checks that each metric has one meaning, which doesn't depend on the trial length.
+//!
+//! Every expected value is derived by hand, in the test's comment.
+
+mod combinations;
+mod properties;
+
+use std::ops::RangeInclusive;
+
+use serde_json::Value;
+
+use edgelag_report::{Mark, RunSummary};
+use edgelag_test_support::pictures;
+use edgelag_test_support::repository::root;
+
+use crate::edgelag::Folder;
+use crate::summaries::{cell, number_after, setup, stored_summary};
+
+/// The output of one `edgelag run`.
+struct Run {
+    folder: Folder,
+    json: Value,
+    summary: RunSummary,
+    exit_code: i32,
+}
+
+impl Run {
+    /// Runs a scenario from the `incidents` directory.
+    fn named(name: &str, options: &str) -> Run {
+        Run::new(&scenario(name), options)
+    }
+
+    fn new(scenario: &str, options: &str) -> Run {
+        let folder = Folder::empty().file("s.toml", scenario);
+        let ran = folder
+            .edgelag(&format!("run s.toml -o out --format json {options}"))
+            .run();
+        assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
+        Run {
+            json: ran.json(),
+            summary: stored_summary(&folder),
+            exit_code: ran.code(),
+            folder,
+        }
+    }
+
+    fn list(&self, name: &str) -> &[Value] {
+        self.json[name].as_array().unwrap()
+    }
+
+    #[track_caller]
+    fn metric(&self, case: &str, name: &str) -> &Value {
+        let found = self
+            .list("metrics")
+            .iter()
+            .find(|entry| entry["case"] == case && entry["metric"] == name);
+        found.unwrap_or_else(|| panic!("no `{name}` in:\n{}", self.text()))
+    }
+
+    #[track_caller]
+    fn assert_within(&self, case: &str, name: &str, expected: RangeInclusive<f64>) {
+        let value = self.metric(case, name)["value"].as_f64();
+        assert!(
+            value.is_some_and(|value| expected.contains(&value)),
+            "{name} is {value:?}:\n{}",
+            self.text()
+        );
+    }
+
+    /// Returns the summary line that contains `words`.
+    #[track_caller]
+    fn line(&self, words: &str) -> &str {
+        let found = self.summary.lines.iter().find(|line| line.contains(words));
+        found.unwrap_or_else(|| panic!("no `{words}` in:\n{}", self.text()))
+    }
+
+    fn text(&self) -> String {
+        self.summary.to_text(&[])
+    }
+}
+
+fn scenario(name: &str) -> String {
+    std::fs::read_to_string(root().join(format!("tests/it/incidents/{name}.toml"))).unwrap()
+}
+
+/// Misses arrive at 200/s × e^(−t / 15 s) against a capacity of 100/s, so the backlog lasts 24 s.
+#[test]
+fn a_cold_start_is_judged_like_any_incident() {
+    let run = Run::named("cold-start-averaged-away", "--require utilization<80%");
+
+    let statuses: Vec<&Value> = run
+        .list("thresholds")
+        .iter()
+        .map(|check| &check["status"])
+        .collect();
+    assert_eq!(statuses, ["fail"; 3]);
+    run.assert_within("", "read.longest_outage", 20.0..=24.0);
+    run.assert_within("", "utilization", 1.0..=1.1);
+}
+
+/// The window is 100 ms of lag plus about 48 ms from Washington to Frankfurt.
+#[test]
+fn a_replica_that_is_down_serves_nothing_stale() {
+    for options in ["", "--set fault.region.start=30s"] {
+        let run = Run::named(
+            "down-replica-counts-as-stale",
+            &format!("--require staleness{{location=FRA}}.p99<2s {options}"),
+        );
+        run.assert_within("", "staleness.p99", 0.14..=0.16);
+        run.assert_within("", "staleness.max", 0.14..=0.3);
+        assert_eq!(run.exit_code, 0);
+    }
+}
+
+/// The preset promotes a standby after 30 s. The old primary then returns with old data, and its
+/// catch-up runs in spare capacity.
+#[test]
+fn a_failover_leads_with_its_downtime() {
+    let run = Run::named("failover-summary", "--trials 10");
+
+    run.line("Writes are down for 30 s everywhere");
+    run.assert_within("", "utilization", 0.01..=0.05);
+    let stale = run.list("thresholds").last().unwrap();
+    assert_eq!(
+        [&stale["metric"], &stale["phase"]],
+        ["stale_rate", "recovery"]
+    );
+}
+
+/// 200 writes per second fail for 30 s. Those in the last 200 ms of lag and 28 ms of flight are
+/// lost.
+#[test]
+#[ignore = "slow"]
+fn a_comparison_of_failovers_states_downtime_and_lost_writes() {
+    let run = Run::named("failover", "");
+
+    let downtime = run.line("In both cases, writes are down for 30 s");
+    assert!(downtime.contains(", and 5,"), "{downtime}");
+    let lost = number_after(run.line("no loss seen with sync"), "With async, ");
+    assert!((37.0..=53.0).contains(&lost), "{lost}");
+}
+
+/// One fetch reaches the server 30 ms into the 50 ms burst, and keeps it busy for the rest.
+#[test]
+fn a_comparison_has_the_utilization_of_the_peak() {
+    let run = Run::named(
+        "highest-utilization-below-peak",
+        "--vary coalesce=false,true",
+    );
+    run.assert_within("coalesce=true", "utilization", 0.37..=0.41);
+}
+
+/// Each key is read 0.06 times per TTL, so 0.06 / 1.06 = 5.7% of the reads hit. The others time
+/// out.
+#[test]
+fn failed_reads_are_cache_misses() {
+    let run = Run::named("hit-ratio-ignores-failed-reads", "");
+    run.assert_within("", "hit_ratio", 0.054..=0.06);
+}
+
+/// At 3x, each replica gets 303 requests per second of 20 ms each, which is 6.06 servers out of 4.
+#[test]
+fn an_overloaded_case_fails_the_sweep_and_shows_its_demand() {
+    let run = Run::named("junit-omits-failing-cases", "");
+
+    run.assert_within("traffic=3x", "utilization", 1.49..=1.55);
+    assert_eq!(
+        run.metric("traffic=3x", "read.p99")["missing"],
+        "overloaded"
+    );
+    run.line("1 of 2 cases passes: traffic 1x");
+
+    let junit = run
+        .folder
+        .edgelag("run s.toml --format junit")
+        .run()
+        .exits(1)
+        .stdout();
+    assert!(junit.contains(r#"tests="2" failures="1""#), "{junit}");
+}
+
+/// R + W > N rules out stale reads, so any that the cache serves are a significant difference.
+#[test]
+fn never_is_an_exact_zero_in_every_file() {
+    let run = Run::named("never-has-an-interval", "");
+    let first_stale_row = |file| {
+        run.folder
+            .table(file)
+            .into_iter()
+            .find(|row| row["metric"] == "stale_rate")
+            .unwrap()
+    };
+
+    assert_eq!(cell(&run.summary, "strict", "Stale"), "never");
+    assert_eq!(first_stale_row("out/summary.csv")["ci_hi"], "0");
+    assert_eq!(first_stale_row("out/comparison.csv")["verdict"], "b higher");
+}
+
+/// 1,000 reads per second for 30 days at $0.50 per million cost $1,296.
+#[test]
+fn incidents_do_not_change_the_bill() {
+    for options in ["", "--set fault=off --set peak.sale={factor=3,for='30s'}"] {
+        let run = Run::named("outage-halves-the-bill", options);
+        run.assert_within("", "cost", 1_280.0..=1_312.0);
+        assert_eq!(run.exit_code, 1);
+    }
+}
+
+/// The leader moves 30 or 60 ms away in every trial. That's slower, but it's a recovery.
+#[test]
+fn disjoint_intervals_are_a_clear_difference() {
+    let run = Run::named(
+        "sixteen-times-is-no-clear-difference",
+        "--show read.p50,write.p50",
+    );
+
+    run.line("Read latency p50: 2 ms → ");
+    run.assert_within("", "recovery", 0.0..=5.0);
+}
+
+#[test]
+fn a_sloppy_quorum_is_not_called_strict() {
+    let run = Run::named("sloppy-quorum-called-strict", "");
+    assert!(setup(&run.summary, "System").starts_with("sloppy quorum"));
+}
+
+/// A change waits up to 5 s for its batch, plus a few resends that are 1 s apart.
+#[test]
+fn an_undelivered_change_has_no_astronomical_staleness() {
+    let run = Run::named("staleness-of-53400-days", "");
+    run.assert_within("", "staleness.max", 5.0..=20.0);
+}
+
+/// The stalest read starts 298.78 s after the commit that it misses.
+#[test]
+fn the_terminal_and_the_chart_format_a_duration_alike() {
+    let folder = Folder::empty().file("s.toml", scenario("two-formatters"));
+    let text = folder
+        .edgelag("why s.toml --out out")
+        .run()
+        .exits(0)
+        .sentences();
+
+    assert!(text.contains("overdue by 299 s"), "{text}");
+    let chart = pictures::words(&folder.text("out/why-1.svg")).replace('\u{a0}', " ");
+    assert!(chart.contains("299 s"), "{chart}");
+}
+
+/// With a TTL of 60 s at two caches, 1 − (1/4)² = 94% of the windows exceed 15 s.
+#[test]
+fn a_few_values_can_refute_a_percentile() {
+    let run = Run::named("unmarked-violation", "");
+    let staleness = &run.summary.tables[0].rows[1].cells[0];
+    assert_eq!(
+        (staleness.text.as_str(), staleness.mark),
+        ("60 s", Some(Mark::Fail))
+    );
+}
+
+/// At a commit, the entry's remaining lifetime is uniform from 0 to 60 s.
+#[test]
+fn t_visibility_has_a_value_behind_a_cache() {
+    let run = Run::named(
+        "visibility-metrics-have-no-value",
+        "--require t_visibility.p99<2min",
+    );
+    run.assert_within("", "t_visibility.p99", 58.5..=60.0);
+    assert_eq!(run.exit_code, 0);
+}
+
+/// Five attempts per read are three times the capacity, so the storm sustains itself. Without
+/// retries, the fault leaves a backlog of 2,667 reads, which drains at 400 per second in 6.7 s.
+#[test]
+fn a_retry_storm_never_recovers() {
+    let run = Run::new(
+        include_str!("../../scenarios/retry-storm.toml"),
+        "--trials 4",
+    );
+
+    assert!(run.line("don't recover").starts_with("With four-retries"));
+    assert_eq!(
+        cell(&run.summary, "four-retries", "Recovery"),
+        "no end seen"
+    );
+    // The queue drains in 6.7 s, and the interval allows for the width of a bin.
+    let recovery = run.metric("no-retries", "recovery");
+    assert!(
+        recovery["ci_lo"].as_f64() < Some(7.0)
+            && recovery["ci_hi"].as_f64() < Some(10.0)
+            && recovery["value"].as_f64() > Some(6.2),
+        "{recovery}"
+    );
+    assert_eq!(run.exit_code, 0);
+}
+
+/// Normally 6 of 7 reads hit. The entries then expire evenly over 10 min, so in a 2-minute outage
+/// 1 − 6/7 × 0.9 = 23% of the reads fail.
+#[test]
+fn a_store_that_is_down_behind_a_cache_has_downtime() {
+    let scenario = "
+        [namespace]
+        kv = { keys = 2000, replicas = ['IAD'], timeout = '200ms', cache.edge.ttl = '10min' }
+        [client]
+        app = { at = 'FRA', reads = '20/s' }
+        [fault]
+        store = { what.replica-down.at = 'IAD', for = '2min' }";
+    let run = Run::new(scenario, "");
+
+    run.assert_within("", "read.longest_outage", 119.0..=121.0);
+    let percent = number_after(run.line("% of reads fail for "), "");
+    assert!((21.0..=25.0).contains(&percent), "{percent}");
+}
+
+/// The rate is 1/s on average, and one hour has twice the traffic of the other 23: 48/25 per
+/// second.
+#[test]
+fn the_busiest_hour_is_a_phase() {
+    let mut hours = [1; 24];
+    hours[12] = 2;
+    let run = Run::new(
+        &format!(
+            "namespace.kv = {{ keys = 10, replicas = ['IAD'] }}
+        client.app = {{ at = 'LHR', reads = '1/s', day.hourly.weights = {hours:?} }}"
+        ),
+        "--require origin_requests<1.5/s",
+    );
+
+    assert_eq!(run.metric("", "origin_requests")["phase"], "busiest_hour");
+    run.assert_within("", "origin_requests", 1.65..=2.0);
+    assert_eq!(run.exit_code, 1);
+}

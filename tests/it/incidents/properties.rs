@@ -1,0 +1,213 @@
+//! Properties of random scenarios with faults, peaks, and cold starts.
+
+use indoc::formatdoc;
+use rand::seq::IndexedRandom;
+use serde_json::Value;
+
+use edgelag_base::RngStream;
+use edgelag_model::case::MetricKey;
+use edgelag_report::amount;
+use edgelag_report::text::format::capitalized;
+use edgelag_report::text::numbers::precise;
+
+use super::Run;
+
+const POLICIES: [&str; 4] = [
+    "primary-backup = { lag = '200ms', fan_out = 'log', promote_after = '8s' }",
+    "consensus = { leader = 'IAD' }",
+    "quorum = { r = 1, w = 2, hints = {} }",
+    "multi-primary = {}",
+];
+
+const INCIDENTS: [&str; 7] = [
+    "fault.f = { what.replica-down = { at = 'IAD', disk = 'lost' }, for = '20s', START }",
+    "fault.f = { what.replica-down.at = 'IAD', START }",
+    "fault.f = { what.partition.at = ['SIN'], for = '15s', START }",
+    "fault.f = { what.site-slow = { at = 'IAD', factor = 20 }, for = '10s', START }",
+    "fault.f = { what.site-down.at = 'FRA', for = '20s', START }",
+    "peak.p = { factor = 8, for = '10s', START }",
+    "start = 'cold'",
+];
+
+/// Draws a scenario whose incident starts after `lead` seconds of a trial that lasts `duration`.
+fn draw_scenario(seed: u32, lead: u32, duration: u32) -> String {
+    let mut rng = RngStream::for_trial(90, seed).rng();
+    let mut pick = |options: &[&'static str]| *options.choose(&mut rng).unwrap();
+
+    let incident =
+        INCIDENTS[seed as usize % INCIDENTS.len()].replace("START", &format!("start = '{lead}s'"));
+    let cache = if incident.contains("cold") {
+        "{ edge.ttl = '5s' }"
+    } else {
+        pick(&["'off'", "{ edge.ttl = '2s' }"])
+    };
+    let policy = pick(&POLICIES);
+    let keys = pick(&["50", "200"]);
+    let service = pick(&["2ms", "5ms"]);
+    let retries = pick(&["'off'", "{ retries = 1, backoff = '100ms' }"]);
+
+    formatdoc! {"
+        seed = {seed}
+        trials = 10
+        duration = '{duration}s'
+        {incident}
+        [namespace.kv]
+        keys = {keys}
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.{policy}
+        cache = {cache}
+        servers = 2
+        service = '{service}'
+        price.reads.each_million = 0.5
+        [client.app]
+        at = ['IAD', 'FRA', 'SIN']
+        reads = '60/s'
+        writes = '15/s'
+        timeout = '800ms'
+        retries = {retries}
+    "}
+}
+
+fn key(entry: &Value) -> MetricKey {
+    MetricKey::all()
+        .find(|key| entry["metric"] == key.to_string())
+        .unwrap()
+}
+
+/// Returns the value and the width of its interval. Observed maxima and lower bounds have neither,
+/// because they rightly grow with the trial.
+fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
+    if key(entry).is_maximum() {
+        return None;
+    }
+    Some((
+        entry["value"].as_f64()?,
+        entry["ci_hi"].as_f64()? - entry["ci_lo"].as_f64()?,
+    ))
+}
+
+/// The longer trial would dilute an average by a factor of three. Chance is bounded by the widths
+/// of both intervals, and can also move a detected phase boundary by one step of 25%.
+#[test]
+#[ignore = "slow"]
+fn calm_time_changes_no_reported_value() {
+    let (mut compared, mut changed) = (0, Vec::new());
+    for seed in 0..28 {
+        let short = Run::new(&draw_scenario(seed, 40, 150), "");
+        let long = Run::new(&draw_scenario(seed, 170, 450), "");
+
+        for entry in short.list("metrics") {
+            let other = long
+                .list("metrics")
+                .iter()
+                .find(|other| other["metric"] == entry["metric"]);
+            let Some(((a, a_width), (b, b_width))) =
+                value_and_width(entry).zip(other.and_then(value_and_width))
+            else {
+                continue;
+            };
+
+            // Cold starts and permanent faults have no scheduled end.
+            let is_detected = entry["phase"] == "recovery"
+                || (entry["phase"] == "during" && !draw_scenario(seed, 0, 0).contains("for ="));
+            let step = if is_detected { 0.25 } else { 1e-9 };
+            compared += 1;
+            if (a - b).abs() > a_width + b_width + step * a.max(b) {
+                changed.push(format!("seed {seed}: {entry} became {b}"));
+            }
+        }
+    }
+
+    assert!(changed.is_empty(), "{}", changed.join("\n"));
+    assert!(compared > 500, "only {compared} values");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_metric_has_one_value_in_every_output() {
+    for seed in 0..21 {
+        let metrics = "utilization,stale_rate,origin_requests,cost";
+        let run = Run::new(
+            &draw_scenario(seed, 40, 150),
+            "--require utilization<10% --require stale_rate<0.0123% \
+             --require origin_requests<1/s --require cost<1USD",
+        );
+
+        for (name, check) in metrics.split(',').zip(run.list("thresholds")) {
+            let entry = run.metric("", name);
+            assert_eq!(check["value"], entry["value"], "seed {seed}: {check}");
+            assert_in_csv(&run, entry);
+            assert_in_summary_and_tiles(&run, entry);
+        }
+        assert_load_chart_peaks_at(
+            &run,
+            run.metric("", "utilization")["value"].as_f64().unwrap(),
+        );
+    }
+}
+
+fn assert_in_csv(run: &Run, entry: &Value) {
+    let rows = run.folder.table("out/summary.csv");
+    let matching = rows.iter().filter(|row| {
+        key(entry).names() == [&row["op"], &row["metric"], &row["stat"]]
+            && (row["location"] == "*" || key(entry).is_of_sites())
+    });
+    let worst = matching
+        .map(|row| row["value"].parse().unwrap())
+        .fold(0.0, f64::max);
+    assert!(
+        (worst - entry["value"].as_f64().unwrap()).abs() <= 1e-8 * worst,
+        "{worst} in the CSV: {entry}"
+    );
+}
+
+fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
+    let key = key(entry);
+    let value = entry["value"].as_f64().unwrap();
+    let label = capitalized(&key.label());
+
+    let mut rows = run.summary.tables.iter().flat_map(|table| &table.rows);
+    let shown = &rows
+        .find(|row| row.mark.is_some() && row.name.starts_with(&label))
+        .unwrap()
+        .cells[0]
+        .text;
+    // A value next to its limit gets more digits.
+    let is_rounded_value = *shown == amount(key, value) || *shown == precise(key.unit(), value);
+    assert!(is_rounded_value || value == 0.0, "{entry}\n{}", run.text());
+
+    for line in run
+        .summary
+        .lines
+        .iter()
+        .filter(|line| line.starts_with(&format!("FAIL: {}", key.label())))
+    {
+        assert!(line.contains(shown), "{}", run.text());
+    }
+
+    let manifest = run.folder.json("out/run.json");
+    let mut tiles = manifest["illustrations"]["tiles"]
+        .as_array()
+        .unwrap()
+        .iter();
+    let tile = tiles
+        .find(|tile| tile["label"].as_str().unwrap().starts_with(&label))
+        .unwrap();
+    assert_eq!(tile["value"]["text"], *shown);
+}
+
+fn assert_load_chart_peaks_at(run: &Run, utilization: f64) {
+    let points = run
+        .folder
+        .table("out/timeline.csv")
+        .into_iter()
+        .filter(|row| row["metric"] == "utilization");
+    let peak = points
+        .map(|row| row["value"].parse().unwrap())
+        .fold(0.0, f64::max);
+    assert!(
+        (peak - utilization).abs() <= 1e-5 * peak,
+        "{peak}\n{}",
+        run.text()
+    );
+}
