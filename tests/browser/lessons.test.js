@@ -10,7 +10,7 @@ import { Folder, fetchLessons } from "./support/edgelag.js";
 
 /** What the generated events must say, by lesson number. Expected: each lesson's `moments`. */
 const EVENTS = new Map([
-  [4, "Berlin reads version 17, but 17.5 ms earlier it read version 18"],
+  [4, "Berlin reads version 17, but 18 ms earlier it read version 18"],
   [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
   [9, "had read version 3, so it overwrites version 4"],
   [10, "the purge from Toronto to Calgary was lost"],
@@ -130,8 +130,8 @@ class Student extends Tab {
     assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 
-    // In lesson 1, the task and the question are about different metrics.
-    if (result.reading !== "setting" && lessonNumber(lesson) !== 1) {
+    // In lessons 1 and 11, the task and the question are about different metrics.
+    if (result.reading !== "setting" && ![1, 11].includes(lessonNumber(lesson))) {
       assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
 

@@ -125,7 +125,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
             "committed at @",
             "began at @",
             "15 versions behind",
-            "by 27 s",
+            "by 27.3 s",
         ],
     ),
     (
@@ -134,7 +134,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
             "OSL stored version 17 at @",
             "committed at @",
             "OSL began at @",
-            "by 22 s",
+            "by 21.6 s",
         ],
     ),
     (
@@ -143,18 +143,18 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
             "BOM stored version 0 at @",
             "committed at @",
             "BOM began at @",
-            "overdue by 57 s",
+            "overdue by 57.2 s",
         ],
     ),
     (
         7,
         &[
             "committed at @",
-            "2.2 s before the write",
+            "2.15 s before the write",
             "in MAD stored",
             "MRS stored version 7 at @",
             "MRS began at @",
-            "by 114 s",
+            "by 113.7 s",
         ],
     ),
     (
@@ -174,7 +174,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
             "committed at @",
             "purge to YYC was dropped",
             "YYC began at @",
-            "by 15 min",
+            "by 15.2 min",
         ],
     ),
     (

@@ -230,6 +230,17 @@ impl<'a> CaseMetrics<'a> {
         if parts.iter().flatten().any(|value| value.value() > 0.0) {
             parts.retain(|part| *part != Err(Missing::Untested(Lack::Changes)));
         }
+
+        // Nor may a phase in which everything fails hide a harm in another one.
+        if let Some(harm) = selection.metric.harm()
+            && parts
+                .iter()
+                .flatten()
+                .any(|value| value.value() >= harm.least())
+        {
+            parts.retain(|part| *part != Err(Missing::NoResponses));
+        }
+
         let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
         let missing = reasons.min_by_key(|&reason| reason == Missing::Untested(Lack::Incident));
 

@@ -285,12 +285,21 @@ impl OutageTimer<'_> {
             }
         }
 
+        // If the errors end with the incident, variation between trials can't exceed its length.
+        let until = outage.disruption.map_or(Time::MIN, |all| all.until);
+        let latest_end = self.episode.active.end + STALL_TIME;
+        let ceiling = if until <= latest_end {
+            latest_end.since(self.episode.active.start).as_secs_f64()
+        } else {
+            f64::INFINITY
+        };
+
         let mut seconds =
             Estimate::without_interval(outage.seconds, trials.len(), trials.len() as u64);
         seconds.interval = jackknife_margin(&replicates, self.analyses).map(|margin| {
             (
                 outage.at_least.min(outage.seconds - margin).max(0.0),
-                outage.at_most.max(outage.seconds + margin),
+                outage.at_most.max(ceiling.min(outage.seconds + margin)),
             )
         });
         if outage.is_ongoing {
@@ -302,7 +311,7 @@ impl OutageTimer<'_> {
             requests: outage.requests,
             failed: outage.disruption.map_or(0, |all| all.failed),
             stalled: outage.disruption.map_or(0, |all| all.stalled),
-            until: outage.disruption.map_or(Time::MIN, |all| all.until),
+            until,
         }
     }
 

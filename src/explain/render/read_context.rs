@@ -2,7 +2,7 @@
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_report::text::numbers::seconds;
+use edgelag_report::text::numbers::exact_time;
 use edgelag_scenario::text::escape;
 use edgelag_sim::{Record, ReplicaChange, StepKind};
 
@@ -150,7 +150,7 @@ pub(super) fn format_time(time: Time) -> String {
 
 /// A duration with three significant digits.
 pub(super) fn format_duration(span: Duration) -> String {
-    seconds(span.as_secs_f64())
+    exact_time(span.as_secs_f64())
 }
 
 /// `a`, `a and b`, `a, b and c`.

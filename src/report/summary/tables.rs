@@ -116,7 +116,7 @@ pub(super) fn legend(tables: &[Table]) -> Vec<String> {
         .flat_map(|row| &row.cells)
         .any(|cell| cell.text.contains('→'))
     {
-        legend.push("before → worst phase".to_owned());
+        legend.push("normal → incident".to_owned());
     }
 
     let headings = tables

@@ -38,7 +38,7 @@ pub fn seconds(value: f64) -> String {
     with_unit(Rounded::new(Unit::Seconds, value, 0), Unit::Seconds)
 }
 
-/// Formats a configured duration, with one more digit than a measured one.
+/// Formats a duration that has no sampling error, with one more digit than an estimate.
 pub fn exact_time(seconds: f64) -> String {
     precise(Unit::Seconds, seconds)
 }

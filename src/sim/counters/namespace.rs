@@ -15,7 +15,7 @@ use super::{
     LocationTally, Segmentable, SiblingTally, SpreadSample, SpreadWrite, Thresholds, Timeline,
     WeightSums, merge_fields,
 };
-use crate::oracle::{KeptUpdates, UpdateConflict};
+use crate::oracle::KeptUpdates;
 
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -207,25 +207,6 @@ impl NamespaceTally {
             self.all
                 .op_mut(operation.kind)
                 .count_response(latency, operation.weight);
-        }
-    }
-
-    /// Counts the effect on updates of a commit whose client is at `location`. The updates that it
-    /// overwrites count with their own weights.
-    pub(crate) fn count_update_conflict(
-        &mut self,
-        location: LocationIx,
-        conflict: &UpdateConflict,
-        weight: u64,
-    ) {
-        let updates = &mut self.location(location).updates;
-        if conflict.is_update {
-            updates.committed += weight;
-            updates.blind += u64::from(conflict.has_outdated_base) * weight;
-        }
-
-        for lost in &conflict.lost {
-            self.location(lost.location).updates.overwritten += lost.weight;
         }
     }
 

@@ -14,6 +14,7 @@ use super::{
     CompletedRead, Disruption, EndedOperation, HealthBin, HealthSeries, NamespaceTally, STALL_TIME,
     Segmented, SpreadWrite, TierOutcome,
 };
+use crate::oracle::UpdateConflict;
 
 impl Segmented<NamespaceTally> {
     /// Creates empty counts. The `used` locations are reported even if nothing happens there.
@@ -196,6 +197,30 @@ impl Segmented<NamespaceTally> {
         if let Some(location) = measured_at {
             self.record(now, |tally| {
                 tally.location(location).origin_requests += weight;
+            });
+        }
+    }
+
+    /// Counts a commit, and the updates that it overwrites. Those belong to the phase in which they
+    /// committed, so that no phase loses more updates than it has.
+    pub(crate) fn count_update_conflict(
+        &mut self,
+        location: LocationIx,
+        conflict: &UpdateConflict,
+        now: Time,
+        weight: u64,
+    ) {
+        self.record(now, |tally| {
+            let updates = &mut tally.location(location).updates;
+            if conflict.is_update {
+                updates.committed += weight;
+                updates.blind += u64::from(conflict.has_outdated_base) * weight;
+            }
+        });
+
+        for lost in &conflict.lost {
+            self.record(lost.committed, |tally| {
+                tally.location(lost.location).updates.overwritten += lost.weight;
             });
         }
     }

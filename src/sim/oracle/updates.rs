@@ -3,7 +3,7 @@
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::{KeyId, LocationIx, Version};
+use edgelag_base::{KeyId, LocationIx, Time, Version};
 
 /// Finds the lost updates of a namespace. It records every write, and for each update also its
 /// *base*: the version that the update has read.
@@ -31,6 +31,7 @@ pub(crate) struct UpdateConflict {
 /// An update that another one has overwritten without having read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LostUpdate {
+    pub(crate) committed: Time,
     /// Location of its client.
     pub(crate) location: LocationIx,
     /// How many updates it stands for.
@@ -80,13 +81,13 @@ impl Updates {
         writes.insert(index, write);
     }
 
-    /// Commits a write that stands for `weight` writes. `is_measured` is true after the warm-up. A
+    /// Commits a write that stands for `weight` writes. `measured_at` is `None` in the warm-up. A
     /// write that was not registered has no effect.
     pub(crate) fn commit(
         &mut self,
         key: KeyId,
         version: Version,
-        is_measured: bool,
+        measured_at: Option<Time>,
         weight: u64,
     ) -> UpdateConflict {
         let mut conflict = UpdateConflict::default();
@@ -100,11 +101,7 @@ impl Updates {
         self.has_freed_too_early |= may_have_freed(writes, writes[index].oldest_needed());
 
         writes[index].weight = weight;
-        writes[index].state = if is_measured {
-            WriteState::Measured
-        } else {
-            WriteState::WarmUp
-        };
+        writes[index].state = measured_at.map_or(WriteState::WarmUp, WriteState::Measured);
         // Versions may commit out of order. So an update with a higher version may have committed
         // already, without having read this write.
         let is_overwritten = writes[index + 1..]
@@ -245,7 +242,7 @@ enum WriteState {
     /// Committed during the warm-up, so its loss does not count.
     WarmUp,
     /// Committed after the warm-up.
-    Measured,
+    Measured(Time),
     /// A measured update whose loss has been counted.
     Lost,
 }
@@ -269,9 +266,12 @@ impl IssuedWrite {
     /// Records that an update has overwritten this write without having read it. Only measured
     /// updates count as lost, and each only once.
     fn record_loss(&mut self, conflict: &mut UpdateConflict) {
-        if self.base.is_some() && self.state == WriteState::Measured {
+        if self.base.is_some()
+            && let WriteState::Measured(committed) = self.state
+        {
             self.state = WriteState::Lost;
             conflict.lost.push(LostUpdate {
+                committed,
                 location: self.location,
                 weight: self.weight,
             });
@@ -308,14 +308,19 @@ mod tests {
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        assert!(!updates.commit(KEY, version(2), true, 1).has_outdated_base);
-        let conflict = updates.commit(KEY, version(1), true, 1);
+        assert!(
+            !updates
+                .commit(KEY, version(2), Some(Time::ZERO), 1)
+                .has_outdated_base
+        );
+        let conflict = updates.commit(KEY, version(1), Some(Time::ZERO), 1);
         assert_eq!(
             conflict,
             UpdateConflict {
                 is_update: true,
                 has_outdated_base: true,
                 lost: vec![LostUpdate {
+                    committed: Time::ZERO,
                     location: at(1),
                     weight: 1
                 }]
@@ -331,7 +336,7 @@ mod tests {
         updates.issue(KEY, version(2), at(2), Some(version(1)));
 
         for number in [2, 1] {
-            let conflict = updates.commit(KEY, version(number), true, 1);
+            let conflict = updates.commit(KEY, version(number), Some(Time::ZERO), 1);
             assert_eq!(
                 conflict,
                 UpdateConflict {
@@ -348,11 +353,15 @@ mod tests {
     fn an_update_with_an_older_timestamp_than_a_committed_version_has_an_outdated_base() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(2), at(2), None);
-        updates.commit(KEY, version(2), true, 1);
+        updates.commit(KEY, version(2), Some(Time::ZERO), 1);
 
         updates.issue(KEY, version(1), at(1), Some(version(0)));
 
-        assert!(updates.commit(KEY, version(1), true, 1).has_outdated_base);
+        assert!(
+            updates
+                .commit(KEY, version(1), Some(Time::ZERO), 1)
+                .has_outdated_base
+        );
     }
 
     /// A plain put cannot lose an update by itself. An update that overwrites it without having
@@ -363,13 +372,13 @@ mod tests {
         updates.issue(KEY, version(1), at(1), None);
 
         assert_eq!(
-            updates.commit(KEY, version(1), true, 1),
+            updates.commit(KEY, version(1), Some(Time::ZERO), 1),
             UpdateConflict::default()
         );
 
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        let conflict = updates.commit(KEY, version(2), true, 1);
+        let conflict = updates.commit(KEY, version(2), Some(Time::ZERO), 1);
         assert_eq!(
             conflict,
             UpdateConflict {
@@ -389,8 +398,8 @@ mod tests {
             updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
         }
 
-        updates.commit(KEY, version(1), true, 1);
-        updates.commit(KEY, version(3), true, 1);
+        updates.commit(KEY, version(1), Some(Time::ZERO), 1);
+        updates.commit(KEY, version(3), Some(Time::ZERO), 1);
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
@@ -401,15 +410,15 @@ mod tests {
         for number in 1..=3 {
             updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
         }
-        updates.commit(KEY, version(1), true, 1);
-        updates.commit(KEY, version(3), true, 1);
+        updates.commit(KEY, version(1), Some(Time::ZERO), 1);
+        updates.commit(KEY, version(3), Some(Time::ZERO), 1);
 
         updates.free_before(KEY, version(3));
         assert_eq!(updates.writes_by_key[&KEY].len(), 1);
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
         assert!(!updates.has_freed_too_early());
 
-        updates.commit(KEY, version(2), true, 1);
+        updates.commit(KEY, version(2), Some(Time::ZERO), 1);
         assert!(updates.has_freed_too_early());
     }
 
@@ -421,8 +430,8 @@ mod tests {
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
 
-        updates.commit(KEY, version(1), false, 1);
-        let conflict = updates.commit(KEY, version(2), true, 1);
+        updates.commit(KEY, version(1), None, 1);
+        let conflict = updates.commit(KEY, version(2), Some(Time::ZERO), 1);
         assert_eq!(
             conflict,
             UpdateConflict {

@@ -99,7 +99,7 @@ impl ReplicaGroup<'_> {
 
         self.commits.ledger().commit(key, version, now);
         let updates = self.commits.updates.as_mut()?;
-        Some(updates.commit(key, version, is_measured, weight))
+        Some(updates.commit(key, version, is_measured.then_some(now), weight))
     }
 
     /// Counts a commit after the warm-up.
@@ -123,9 +123,9 @@ impl ReplicaGroup<'_> {
             meter.count_written_value(key, version.is_absent(), now, weight);
         }
         if let Some(conflict) = conflict {
-            meter.tally.record(now, |tally| {
-                tally.count_update_conflict(write.from, conflict, weight);
-            });
+            meter
+                .tally
+                .count_update_conflict(write.from, conflict, now, weight);
         }
     }
 }

@@ -117,20 +117,25 @@ export function findFaults(screenWidth) {
     }
 
     const tiles = all(".tiles li").map((it) => [...it.children].map(words).join(" ").toLowerCase());
+    // Tables have the hit ratio of all tiers combined, which only a single tier repeats.
     const prose = [
-      ...all(".lead, .request-path:only-of-type .stop:nth-child(3) small").map(words),
+      ...all(".lead, .request-path:only-of-type .stop:nth-child(3):nth-last-child(3) small").map(
+        words,
+      ),
       ...tiles,
     ];
 
     // Without all metrics, or with a fault, the tables may lack the values of a distribution.
-    if (document.querySelector("#all-metrics") && !document.querySelector(".periods"))
+    const hasIncidents = /log scale, during /.test(document.body.textContent);
+    if (document.querySelector("#all-metrics") && !hasIncidents)
       prose.push(...all(".chart text").map(words));
 
     for (const [metric, phrases] of Object.entries(PHRASES)) {
       const known = values
         .filter(({ heading }) => heading.includes(metric))
-        .map(({ text }) => bare(text));
-      for (const text of prose) {
+        .map(({ text }) => (/^(never|none seen)/.test(text) ? "0%" : bare(text)));
+      // The table of a large comparison omits most cases, including some that the summary names.
+      for (const text of prose.filter((text) => !/; (highest|lowest) with /.test(text))) {
         for (const [, value] of phrases.flatMap((phrase) => [
           ...text.matchAll(new RegExp(phrase, "g")),
         ])) {

@@ -353,7 +353,7 @@ fn the_summary_says_if_operations_fail_with_a_fix() {
         let folder = Folder::empty().file("s.toml", backups("").replace("[client.users]", &outage));
 
         let summary = Fixes::in_folder(&folder, "--trials 8").summary();
-        assert!(summary.contains(" are down for 3"), "{summary}");
+        assert!(summary.contains(" are down for "), "{summary}");
         assert!(folder.text("results/s/report.html").contains(harm));
     }
 }

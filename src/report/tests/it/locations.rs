@@ -102,7 +102,7 @@ fn locations_add_up_to_the_total() {
     let mut tried_spread = 0;
     let mut tried_visibility = 0;
     let mut tried_timelines = 0;
-    Scenarios::simultaneous_events().check(120, |sample| {
+    Scenarios::simultaneous_events().check(400, |sample| {
         let tables = Tables::new(&sample.text());
         for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
             assert_eq!(sums.total, sums.locations, "{cause}");
@@ -186,7 +186,7 @@ fn sampled_writes_are_included_in_the_counts() {
     let mut checked = 0;
     Scenarios::simultaneous_events().check(60, |sample| {
         let text = sample.text();
-        let curves = Tables::new(&text).rows("visibility.csv", "source", "locations");
+        let curves = Tables::for_whole_trials(&text).rows("visibility.csv", "source", "locations");
         let case = &sample.scenario().cases[0];
 
         for (namespace, tally) in case.namespaces.iter().zip(&trials(&text)[0].namespaces) {

@@ -44,10 +44,28 @@ impl Tables {
     /// The tables of a scenario that reads a file.
     #[track_caller]
     pub(crate) fn with_file(text: &str, file: &str) -> Tables {
+        Tables::with_changes(text, file, |_, _| {})
+    }
+
+    /// Returns tables whose curves cover all phases.
+    pub(crate) fn for_whole_trials(text: &str) -> Tables {
+        Tables::with_changes(text, "", |results, cases| {
+            results.curves = cases.iter().flat_map(experiment::curves).collect();
+        })
+    }
+
+    #[track_caller]
+    fn with_changes(
+        text: &str,
+        file: &str,
+        change: fn(&mut experiment::Results, &[experiment::CaseTrials]),
+    ) -> Tables {
         let scenario = load_with_file(text, file);
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
             .expect("one thread can be started");
-        let results = experiment::Results::new(&outcomes);
+        let mut results = experiment::Results::new(&outcomes);
+        change(&mut results, &outcomes);
+
         let report = Bundle {
             name: "case",
             ..Bundle::new(&scenario, &results)

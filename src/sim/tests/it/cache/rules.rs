@@ -198,7 +198,8 @@ fn combined_rules_agree_with_a_naive_simulation() {
         for caches in setups(&tiers) {
             let found = run(&twenty_keys(&caches, 0.5, 0.05, 600).text());
             agrees_within(0.05, &caches, stale(&found), expected.stale, 0.002);
-            let hits = found.read("hit_ratio", "rate");
+            let first_tier = caches.split(['.', ' ']).nth(1).unwrap();
+            let hits = found.metric(first_tier, "hit_ratio", "rate");
             agrees_within(0.02, &caches, hits, expected.hits, 0.002);
         }
     }

@@ -360,10 +360,11 @@ fn failures_that_outlast_a_peak_are_seen() {
 }
 
 /// An election takes one to two times `election_timeout`. Writes wait for it, and none fails.
+/// The shortest elections stall no write for a full second, so this holds only on average.
 #[test]
 #[ignore = "slow"]
 fn the_time_without_a_leader_is_seen_without_failures() {
-    for settings in [&[][..], &["duration=10min", "trials=3"]] {
+    for settings in [&[][..], &["duration=10min", "trials=12"]] {
         let summary = summary(ELECTION, settings);
         let errors = MetricKey::rate(Write, MetricName::ErrorRate);
         assert_near(estimate(&summary, &kv(), errors), 0.0, 0.0);

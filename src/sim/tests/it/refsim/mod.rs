@@ -75,7 +75,7 @@ fn estimate(found: &Finding, metric: &str) -> Estimate {
         "P_k1" => behind(1),
         "P_k2" => behind(2),
         "P_k3" => behind(3),
-        "hit" => found.read("hit_ratio", "rate"),
+        "hit" => found.metric("edge", "hit_ratio", "rate"),
         "delayed" => found.read("coalesced_ratio", "rate"),
         "miss" => found.origin_fraction(),
         "lat_mean" => millis(found.read("latency", "mean")),

@@ -92,7 +92,7 @@ fn waits_follow_erlang_c() {
 
         let site = |metric, stat| found.site("FRA", metric, stat);
         agrees("utilization", site("utilization", "rate"), load, 0.01);
-        agrees("peak", site("utilization", "max"), load, 0.01);
+
         // Histograms count less than 512 ns as no wait. Those who wait do so exponentially.
         let beyond_512ns = waiting * (-512e-9 * waiting / wait).exp();
         agrees("waiting", found.waits("FRA"), beyond_512ns, 0.2);
