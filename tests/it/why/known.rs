@@ -39,7 +39,7 @@ pub(super) fn instant(nanos: u64) -> String {
     format!("{}.{:03} s", millis / 1_000, millis % 1_000)
 }
 
-/// A duration as explanations write it: with two or three digits, less zeros at the end.
+/// A duration as explanations write it: with three digits, less zeros at the end.
 fn span(nanos: u64) -> String {
     let (value, unit) = if nanos < SECOND {
         (nanos as f64 / 1e6, "ms")
@@ -47,7 +47,7 @@ fn span(nanos: u64) -> String {
         (nanos as f64 / 1e9, "s")
     };
 
-    let decimals = (1 - value.log10().floor() as i32).max(0) as usize;
+    let decimals = (2 - value.log10().floor() as i32).max(0) as usize;
     let digits = format!("{value:.decimals$}");
     if decimals == 0 {
         return format!("{digits} {unit}");
