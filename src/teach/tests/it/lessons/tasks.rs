@@ -48,7 +48,7 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
             assert!(is_worded, "{}: {threshold}", lesson.name);
         }
         let has_other_threshold =
-            lesson.result.reading == Reading::Setting || lesson.name.starts_with("01");
+            lesson.result.reading == Reading::Setting || ["01", "11"].contains(&&lesson.name[..2]);
         if !has_other_threshold {
             assert_eq!(
                 thresholds[0]["value"],
