@@ -156,7 +156,7 @@ impl MetricKey {
     }
 
     /// Returns the `summary.csv` rows behind this key: one per operation if it names a group.
-    /// [`MetricDefinition::combine`] says how they combine.
+    /// The definition of the metric says how they combine.
     pub fn row_keys(self) -> Vec<Self> {
         let ops = self.definition().ops;
         if self.op != OpLabel::AllWrites && ops.contains(&self.op) {
