@@ -10,7 +10,7 @@ use edgelag_base::Failure;
 use edgelag_model::case::{Case, FlowFailure, MetricName};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{
-    NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
+    Merge, NamespaceTally, Observations, SpreadSample, StaleTimes, Thresholds, WeightSums,
 };
 use edgelag_sim::inspect::run_with_weight;
 use edgelag_sim::oracle::Guarantee;
@@ -52,9 +52,24 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
             location.probes.clear();
             location.stale_times = StaleTimes::default();
         }
+        remove_empty(&mut tally.locations);
+    }
+    for counts in &mut found.namespaces {
+        remove_empty(&mut counts.segments);
     }
 
     Some(found)
+}
+
+/// Removes the tallies that only observers had filled. An empty tally equals its double.
+fn remove_empty<T: Merge + Clone + std::fmt::Debug>(tallies: &mut [Option<Box<T>>]) {
+    for slot in tallies {
+        slot.take_if(|tally| {
+            let mut double = T::clone(tally);
+            double.merge(tally);
+            format!("{double:?}") == format!("{tally:?}")
+        });
+    }
 }
 
 #[track_caller]
