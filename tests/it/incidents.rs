@@ -231,10 +231,9 @@ fn an_undelivered_change_has_no_astronomical_staleness() {
     run.assert_within("", "staleness.max", 5.0..=20.0);
 }
 
-/// The stalest read starts 298.78 s after the commit that it misses. The step-by-step text has one
-/// more digit than the chart.
+/// The stalest read starts 298.78 s after the commit that it misses.
 #[test]
-fn the_terminal_and_the_chart_give_a_duration_in_the_same_unit() {
+fn the_terminal_and_the_chart_format_a_duration_alike() {
     let folder = Folder::empty().file("s.toml", scenario("two-formatters"));
     let text = folder
         .edgelag("why s.toml --out out")
@@ -242,7 +241,7 @@ fn the_terminal_and_the_chart_give_a_duration_in_the_same_unit() {
         .exits(0)
         .sentences();
 
-    assert!(text.contains("overdue by 298.8 s"), "{text}");
+    assert!(text.contains("overdue by 299 s"), "{text}");
     let chart = pictures::words(&folder.text("out/why-1.svg")).replace('\u{a0}', " ");
     assert!(chart.contains("299 s"), "{chart}");
 }

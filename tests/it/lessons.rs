@@ -154,7 +154,7 @@ const EXPLAINED: [(usize, &[&str]); 10] = [
             "in MAD stored",
             "MRS stored version 7 at @",
             "MRS began at @",
-            "by 113.7 s",
+            "by 114 s",
         ],
     ),
     (

@@ -98,7 +98,7 @@ fn each_variant_is_solved() {
 fn a_wait_is_solved_without_the_cached_miss_that_it_prevents() {
     let upload = r#"require = ["flow_failures < 1%"]
         minimize = "after"
-duration = "10min"
+        duration = "10min"
         network.rtt.constant = "100ms"
         [namespace.files]
         keys = { count = 10_000_000, existing = 0 }

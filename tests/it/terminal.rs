@@ -59,7 +59,7 @@ fn a_comparison_of_many_systems_fits_a_screen() {
     let folder = Folder::empty().file("s.toml", text);
     let text = folder.edgelag("run s.toml").run().exits(0).stdout();
     assert_narrow(&text);
-    assert!(text.lines().count() <= 36, "{text}");
+    assert!(text.lines().count() <= 35, "{text}");
 
     // The shortest TTL has the fewest stale reads.
     let first = text.lines().find(|line| line.starts_with("  system-with"));

@@ -44,6 +44,8 @@ pub struct Outage {
     pub is_permanent: bool,
     /// When the first of its incidents started.
     pub(crate) start: Time,
+    /// The position of the last episode that it covers.
+    pub(crate) last_episode: usize,
 }
 
 /// The downtime at one location, or at all of them combined.
@@ -93,11 +95,17 @@ pub(crate) fn outages(
     let combined = Vec::from_iter(&combined);
 
     let incidents = case.timed_incidents();
-    let measure = |episode: &Episode, baseline: &[usize]| {
+    let episodes = phases.grid.episodes();
+    let measure = |first: usize, last: usize| {
+        let mut episode = episodes[first].clone();
+        for later in &episodes[first + 1..=last] {
+            episode.absorb(later);
+        }
+
         let timer = OutageTimer {
             grid: &phases.grid,
-            episode,
-            baseline,
+            episode: &episode,
+            baseline: &phases.aftermaths[first].baseline,
             has_closed_loop: case.clients(namespace).any(Population::has_closed_loop),
             weight: case
                 .typical_weights(namespace)
@@ -113,30 +121,29 @@ pub(crate) fn outages(
         Outage {
             namespace,
             op,
-            incidents: episode.names.iter().cloned().collect(),
+            incidents: episode.names().cloned().collect(),
             worst: worst(combined, &locations, &incidents),
             locations,
             combined,
             is_permanent: episode.has_permanent_fault,
             start: episode.active.start,
+            last_episode: last,
         }
     };
 
-    let episodes = phases.grid.episodes();
     let mut outages: Vec<Outage> = Vec::new();
     for (last, episode) in episodes.iter().enumerate() {
-        let mut outage = measure(episode, &phases.aftermaths[last].baseline);
-        if outage.worst.seconds.is_lower_bound() && last + 1 < episodes.len() {
+        let mut outage = measure(last, last);
+        let recovery = &phases.aftermaths[last].recoveries[namespace];
+        let continues = outage.worst.seconds.is_lower_bound()
+            || (recovery.errors_end.is_none() && !recovery.has_permanent_errors(episode));
+        if continues && last + 1 < episodes.len() {
             continue;
         }
 
         let first = outages.len();
         if first < last {
-            let mut merged = episodes[first].clone();
-            for later in &episodes[first + 1..=last] {
-                merged.absorb(later);
-            }
-            outage = measure(&merged, &phases.aftermaths[first].baseline);
+            outage = measure(first, last);
         }
         outages.resize(last + 1, outage);
     }
@@ -365,7 +372,9 @@ impl OutageTimer<'_> {
     /// Returns how much downtime could hide in a run that looks healthy.
     fn hidden_seconds(&self, run: &Run, is_certain: bool) -> f64 {
         // A calm without any errors gives no reason to suspect an outage.
-        let is_calm = run.times.start >= self.episode.active.end && !self.episode.is_step_change();
+        let is_calm = run.times.start >= self.episode.active.end
+            && !self.episode.is_step_change
+            && !self.episode.is_nested();
         if is_calm && run.counts.events == 0.0 {
             return 0.0;
         }

@@ -27,19 +27,30 @@ impl Phases {
         let mut segments: BTreeMap<Phase, Vec<usize>> = BTreeMap::new();
         for (index, (segment, stage)) in grid.segments().iter().zip(stages).enumerate() {
             let mut add = |phase| segments.entry(phase).or_default().push(index);
-            let is_transient = matches!(stage, Stage::During | Stage::Recovery);
+            let named = |name: &String, stage| Phase {
+                incident: Some(name.clone()),
+                stage,
+            };
+            let is_transient = |stage| matches!(stage, Stage::During | Stage::Recovery);
 
-            if !aftermaths.is_empty() {
-                add(Phase::for_all(stage));
+            for name in &segment.active {
+                add(named(name, Stage::During));
             }
-            if is_transient {
-                for name in &segment.names {
-                    add(Phase {
-                        incident: Some(name.clone()),
-                        stage,
-                    });
+            if is_transient(stage) {
+                for name in segment.ended.difference(&segment.active) {
+                    add(named(name, stage));
                 }
-            } else if segment.in_busiest_hour {
+            }
+
+            let combined = if segment.active.is_empty() {
+                stage
+            } else {
+                Stage::During
+            };
+            if !aftermaths.is_empty() {
+                add(Phase::for_all(combined));
+            }
+            if segment.in_busiest_hour && !is_transient(combined) {
                 add(Phase::for_all(Stage::BusiestHour));
             }
         }
@@ -149,7 +160,7 @@ fn calm_stage(
         ..
     } = *aftermath;
     let is_settled = elapsed >= settling_time;
-    if !episode.is_step_change() {
+    if !episode.is_step_change {
         return if is_settled {
             Stage::After
         } else {

@@ -4,10 +4,12 @@
 //! That total climbs while the signal is elevated and falls afterward, so its peak marks the end
 //! of recovery. Latency is not a signal, because a failover to a slower leader still recovers.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Case, Episode, IncidentKind, TimeGrid};
+use edgelag_model::cache::Tier;
+use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
 use edgelag_sim::counters::HealthBin;
 use edgelag_stats::{Baseline, Counts, Estimate, jackknife_margin};
 
@@ -50,6 +52,16 @@ pub(crate) struct Recovery {
     pub(crate) errors_end: Option<Time>,
 }
 
+impl Recovery {
+    /// Returns true if `episode` leaves errors that are part of the steady state from then on.
+    pub(crate) fn has_permanent_errors(&self, episode: &Episode) -> bool {
+        episode.has_permanent_fault
+            && !episode.is_nested()
+            && self.errors_end.is_none()
+            && self.time.value.is_infinite()
+    }
+}
+
 /// Analyzes each episode of `grid`, in order.
 pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath> {
     let case = trials.case;
@@ -61,75 +73,94 @@ pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath>
         .map(|index| signals(trials, grid, index))
         .collect();
 
-    let mut steady: Vec<usize> = grid.bins_in(case.warmup..first.active.start).collect();
     let incidents = case.timed_incidents();
-    let mut aftermaths = Vec::new();
-    for episode in grid.episodes() {
+    let faults = names_where(&incidents, |kind| matches!(kind, IncidentKind::Fault(_)));
+
+    let peaks = names_where(&incidents, IncidentKind::is_peak);
+
+    let mut steady: Vec<usize> = grid.bins_in(case.warmup..first.active.start).collect();
+    let mut aftermaths: Vec<Aftermath> = Vec::new();
+    for overlapping in grid
+        .episodes()
+        .split_inclusive(|episode| !episode.is_nested())
+    {
         forget_old_bins(&mut steady, case, grid);
-        let end_state: Vec<usize> = final_bins(grid, episode).collect();
-        let to_baseline = Scan {
-            grid,
-            episode,
-            baseline: if steady.is_empty() {
-                &end_state
-            } else {
-                &steady
-            },
-            end_state: &end_state,
-            may_fail_over: incidents.iter().any(|incident| {
-                matches!(incident.kind, IncidentKind::Fault(_))
-                    && episode.names.contains(&incident.name)
-            }),
-            is_two_sided: false,
-        };
+        let last = &overlapping[overlapping.len() - 1];
+        let final_state = end_state(case, grid, last);
 
-        // A step change leads to a new steady state, which a signal can approach from below.
-        let to_steady_state = if episode.is_step_change() {
-            Scan {
-                baseline: &end_state,
-                is_two_sided: true,
-                ..to_baseline
+        for episode in overlapping {
+            let scan = Scan {
+                grid,
+                episode,
+                baseline: if steady.is_empty() {
+                    &final_state
+                } else {
+                    &steady
+                },
+                end_state: &end_state(case, grid, episode),
+                may_fail_over: !episode.ended.is_disjoint(&faults),
+                is_two_sided: false,
+                max_rise: if recovers_with_ongoing(episode, &peaks) {
+                    f64::INFINITY
+                } else {
+                    case.highest_factor()
+                },
+            };
+            let mut aftermath = scan.aftermath(&signals, trials, steady.clone());
+            if let Some(next) = grid.episodes().get(aftermaths.len() + 1)
+                && !recovers_with_ongoing(episode, &peaks)
+            {
+                scan.continue_through(next, &mut aftermath, &signals, trials);
             }
-        } else {
-            to_baseline
-        };
-        let settling_time = to_steady_state.slowest(signals.iter().flatten(), None);
+            aftermaths.push(aftermath);
+        }
 
-        aftermaths.push(Aftermath {
-            baseline: steady.clone(),
-            settling_time,
-            error_time: to_steady_state.slowest(signals.iter().map(|signals| &signals[0]), None),
-            recoveries: signals
-                .iter()
-                .map(|signals| to_baseline.recovery(signals, trials))
-                .collect(),
-        });
-
-        if episode.has_permanent_fault {
+        if last.has_permanent_fault {
             steady.clear();
         }
-        steady.extend(grid.bins_in(episode.active.end + settling_time..episode.calm_until));
+        let settled = last.active.end + aftermaths[aftermaths.len() - 1].settling_time;
+        steady.extend(grid.bins_in(settled..last.calm_until));
     }
 
-    finish_interrupted_recoveries(&mut aftermaths, grid.episodes());
+    finish_interrupted_recoveries(&mut aftermaths, grid.episodes(), &peaks);
     aftermaths
 }
 
-/// A recovery that the next episode interrupts ends when the system recovers from that one.
-fn finish_interrupted_recoveries(aftermaths: &mut [Aftermath], episodes: &[Episode]) {
-    for next in (1..episodes.len()).rev() {
+fn names_where(incidents: &[Incident], has_kind: fn(IncidentKind) -> bool) -> BTreeSet<String> {
+    incidents
+        .iter()
+        .filter(|incident| has_kind(incident.kind))
+        .map(|incident| incident.name.clone())
+        .collect()
+}
+
+/// Returns true if damage that remains in the calm is blamed on the ongoing incidents, so that
+/// recovery starts when they end. Peaks don't excuse a fault or a cold start, because a system has
+/// to recover from those under whatever traffic it gets.
+fn recovers_with_ongoing(episode: &Episode, peaks: &BTreeSet<String>) -> bool {
+    episode.is_nested() && (!episode.ongoing.is_subset(peaks) || episode.ended.is_subset(peaks))
+}
+
+/// Ends each unfinished recovery when the system recovers from the next episode.
+fn finish_interrupted_recoveries(
+    aftermaths: &mut [Aftermath],
+    episodes: &[Episode],
+    peaks: &BTreeSet<String>,
+) {
+    for (position, [episode, next]) in episodes.array_windows().enumerate().rev() {
         // After a permanent fault, the next episode has a different baseline.
-        if episodes[next - 1].has_permanent_fault {
+        if episode.has_permanent_fault && !episode.is_nested() {
             continue;
         }
 
-        let delay = episodes[next]
-            .active
-            .end
-            .since(episodes[next - 1].active.end)
-            .as_secs_f64();
-        let (earlier, later) = aftermaths.split_at_mut(next);
-        for (own, resumed) in earlier[next - 1]
+        let delay = if recovers_with_ongoing(episode, peaks) {
+            0.0
+        } else {
+            next.active.end.since(episode.active.end).as_secs_f64()
+        };
+
+        let (earlier, later) = aftermaths.split_at_mut(position + 1);
+        for (own, resumed) in earlier[position]
             .recoveries
             .iter_mut()
             .zip(&later[0].recoveries)
@@ -145,15 +176,40 @@ fn finish_interrupted_recoveries(aftermaths: &mut [Aftermath], episodes: &[Episo
     }
 }
 
+/// Returns the bins that represent the steady state after an episode.
+///
+/// Caches that fill together expire in waves, so the bins span a whole number of TTLs where the
+/// second half of the calm has room for that.
+fn end_state(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
+    let half = episode.calm_until.since(episode.active.end).half();
+    let tiers = case
+        .namespaces
+        .iter()
+        .flat_map(|namespace| Tier::ALL.map(|tier| namespace.tier(tier)));
+    let ttl = tiers
+        .flatten()
+        .map(|tier| tier.lifetimes().mean_fresh)
+        .filter(|&ttl| ttl <= half)
+        .max();
+
+    let period = ttl.unwrap_or_default().as_nanos().max(1);
+    let length = Duration::from_nanos(half.half().as_nanos().next_multiple_of(period));
+    bins_before(grid, episode.calm_until, length).collect()
+}
+
 /// Returns the last quarter of the calm after an episode, which shows where the system ended up.
 pub(crate) fn final_bins(grid: &TimeGrid, episode: &Episode) -> Range<usize> {
     let quarter = episode.calm_until.since(episode.active.end).half().half();
-    if quarter == Duration::ZERO {
+    bins_before(grid, episode.calm_until, quarter)
+}
+
+fn bins_before(grid: &TimeGrid, end: Time, length: Duration) -> Range<usize> {
+    if length == Duration::ZERO {
         return 0..0;
     }
 
-    let start = episode.calm_until.earlier_by(quarter);
-    grid.bin_at(start)..grid.bins_in(start..episode.calm_until).end
+    let start = end.earlier_by(length);
+    grid.bin_at(start)..grid.bins_in(start..end).end
 }
 
 fn forget_old_bins(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
@@ -176,6 +232,30 @@ struct Signal {
     weight: f64,
     /// Whether a failover can raise its normal level for good.
     follows_leader: bool,
+    /// Queues grow much faster than the traffic does.
+    is_backlog: bool,
+}
+
+impl Signal {
+    /// Estimates the signal's level in `bins`, without the `omitted` batch.
+    fn level_in(&self, bins: &[usize], omitted: Option<usize>) -> Baseline {
+        let counts: Vec<Counts> = leave_out(&self.batches, omitted)
+            .map(|batch| bins.iter().map(|&bin| batch[bin]).sum())
+            .collect();
+        Baseline::new(&counts, self.weight)
+    }
+
+    fn counts_in(&self, bin: usize, omitted: Option<usize>) -> Counts {
+        leave_out(&self.batches, omitted)
+            .map(|batch| batch[bin])
+            .sum()
+    }
+}
+
+/// Returns the excess over `baseline` that the relative tolerance and chance can explain.
+fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
+    RELATIVE_TOLERANCE * baseline.rate() * exposure
+        + STANDARD_ERRORS * baseline.standard_error(exposure)
 }
 
 /// Returns the signals of a namespace, starting with its errors.
@@ -204,6 +284,7 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
             floor,
             weight: case.typical_weights(index).without_gaps().of_read(),
             follows_leader: false,
+            is_backlog: false,
         }
     };
 
@@ -256,6 +337,7 @@ fn backlog(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx, batch_count
         floor: 1.0,
         weight: 0.0,
         follows_leader: false,
+        is_backlog: true,
     }
 }
 
@@ -270,18 +352,89 @@ struct Scan<'a> {
     may_fail_over: bool,
     /// Whether a signal below its baseline is abnormal, too.
     is_two_sided: bool,
+    /// The factor by which the ongoing incidents alone can raise a request signal.
+    max_rise: f64,
 }
 
 impl Scan<'_> {
+    /// Analyzes the `signals` of every namespace. The bins in `steady` precede the episode.
+    fn aftermath(
+        self,
+        signals: &[Vec<Signal>],
+        trials: &CaseTrials,
+        steady: Vec<usize>,
+    ) -> Aftermath {
+        // A step change leads to a new steady state, which a signal can approach from below.
+        let mut settling = self;
+        if self.episode.is_step_change || self.episode.has_permanent_fault {
+            settling.baseline = self.end_state;
+            settling.is_two_sided = true;
+        }
+
+        Aftermath {
+            baseline: steady,
+            settling_time: settling.slowest(signals.iter().flatten(), None),
+            error_time: settling.slowest(signals.iter().map(|signals| &signals[0]), None),
+            recoveries: signals
+                .iter()
+                .map(|signals| self.recovery(signals, trials))
+                .collect(),
+        }
+    }
+
+    /// Times the unfinished recoveries again, up to the end of the `next` episode's calm. A mild
+    /// incident doesn't keep the system from recovering.
+    fn continue_through(
+        self,
+        next: &Episode,
+        aftermath: &mut Aftermath,
+        signals: &[Vec<Signal>],
+        trials: &CaseTrials,
+    ) {
+        let extended = Scan {
+            episode: &Episode {
+                calm_until: next.calm_until,
+                ongoing: next.ongoing.clone(),
+                ..self.episode.clone()
+            },
+            end_state: &end_state(trials.case, self.grid, next),
+            ..self
+        };
+        for (recovery, signals) in aftermath.recoveries.iter_mut().zip(signals) {
+            if recovery.time.value.is_infinite() {
+                recovery.time = extended.recovery(signals, trials).time;
+            }
+        }
+    }
+
+    /// Returns the level that a signal has to return to. An ongoing incident or a new leader can keep
+    /// it above the baseline, with nothing to recover from.
+    fn normal_level(self, signal: &Signal, omitted: Option<usize>) -> Baseline {
+        let baseline = signal.level_in(self.baseline, omitted);
+        let latest = signal.level_in(self.end_state, omitted);
+
+        let is_explained = signal.is_backlog
+            || latest.rate()
+                <= self.max_rise * ((1.0 + RELATIVE_TOLERANCE) * baseline.rate() + signal.floor);
+        let may_stay = (self.episode.is_nested() && is_explained)
+            || (signal.follows_leader && self.may_fail_over);
+        if may_stay && latest.rate() > baseline.rate() {
+            latest
+        } else {
+            baseline
+        }
+    }
+
     fn recovery(self, signals: &[Signal], trials: &CaseTrials) -> Recovery {
         let start = self.episode.active.end;
         let calm = self.episode.calm_until.since(start);
         let errors = &signals[0];
         let count = trials.trials.len();
 
+        let errors_end = self.errors_end(errors);
         let elapsed = self.slowest(signals.iter(), None);
         let mut time = Estimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
-        if elapsed == Duration::MAX {
+        if elapsed == Duration::MAX || errors_end.is_none() {
             time.value = f64::INFINITY;
             time.interval = Some((calm.as_secs_f64(), f64::INFINITY));
         } else {
@@ -302,11 +455,22 @@ impl Scan<'_> {
                 margin.map(|margin| ((time.value - margin).max(0.0), time.value + margin));
         }
 
-        let error_time = self.time_to_baseline(errors, None);
-        Recovery {
-            time,
-            errors_end: (error_time != Duration::MAX).then(|| start + error_time),
+        Recovery { time, errors_end }
+    }
+
+    fn errors_end(self, errors: &Signal) -> Option<Time> {
+        if !self.episode.is_nested() {
+            let elapsed = self.time_to_baseline(errors, None);
+            return (elapsed != Duration::MAX).then(|| self.episode.active.end + elapsed);
         }
+
+        // An ongoing incident can cause errors at any time, so only the end of the calm tells.
+        let baseline = errors.level_in(self.baseline, None);
+        let latest: Counts = final_bins(self.grid, self.episode)
+            .map(|bin| errors.counts_in(bin, None))
+            .sum();
+        let limit = allowed_excess(baseline, latest.exposure) + errors.floor * latest.exposure;
+        (baseline.excess(latest) < limit).then_some(self.episode.calm_until)
     }
 
     fn slowest<'s>(
@@ -325,39 +489,25 @@ impl Scan<'_> {
         /// A peak after this fraction of the calm can't be told from a total that keeps climbing.
         const LATEST_PEAK: f64 = 0.9;
 
-        let level_in = |steady: &[usize]| {
-            let counts: Vec<Counts> = leave_out(&signal.batches, omitted)
-                .map(|bins| steady.iter().map(|&bin| bins[bin]).sum())
-                .collect();
-            Baseline::new(&counts, signal.weight)
-        };
-        let mut baseline = level_in(self.baseline);
-        if signal.follows_leader
-            && self.may_fail_over
-            && level_in(self.end_state).rate() > baseline.rate()
-        {
-            baseline = level_in(self.end_state);
-        }
-
-        let tolerance = RELATIVE_TOLERANCE * baseline.rate() + signal.floor;
-
+        let baseline = self.normal_level(signal, omitted);
         let calm = self.episode.active.end..self.episode.calm_until;
-        let mut observed = Counts::default();
+        let (mut observed, mut negligible) = (Counts::default(), 0.0);
         let (mut peak, mut peak_time) = (0.0, Duration::ZERO);
         for bin in self.grid.bins_in(calm.clone()) {
-            observed = observed
-                + leave_out(&signal.batches, omitted)
-                    .map(|bins| bins[bin])
-                    .sum();
+            let counts = signal.counts_in(bin, omitted);
+            observed = observed + counts;
+
+            // A quiet bin can't save up its allowance, or it would hide a late catch-up burst.
+            let needed = baseline.excess(counts).abs().max(signal.weight);
+            negligible += needed.min(signal.floor * counts.exposure);
+
             let excess = baseline.excess(observed);
             let deviation = if self.is_two_sided {
                 excess.abs()
             } else {
                 excess
             };
-            let score = deviation
-                - tolerance * observed.exposure
-                - STANDARD_ERRORS * baseline.standard_error(observed.exposure);
+            let score = deviation - negligible - allowed_excess(baseline, observed.exposure);
 
             let elapsed = self.grid.bin_times(bin).end.since(calm.start);
             if score > peak {

@@ -1,13 +1,13 @@
 //! Builds the rows that have one value per incident: downtime, failed requests, lost writes, and
 //! recovery time.
 //!
-//! Overlapping incidents form one episode and share its values. The row without a phase has the
-//! worst episode, and `during:NAME` has the worst one that involves that incident.
+//! Overlapping incidents share their values, unless errors stop in between. The row without a phase
+//! has the worst episode, and `during:NAME` has the worst one that involves that incident.
 
 use indexmap::IndexMap;
 
-use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Episode, MetricKey, MetricName, OpLabel, Phase, Stage, Timing};
+use edgelag_base::{Duration, NamespaceIx};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Phase, Stage, Timing};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::HealthSeries;
 use edgelag_stats::{SampledEstimate, sampled_ratio};
@@ -38,7 +38,7 @@ pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<Row>, Vec<Outag
             for row in namespace.episode_rows(position) {
                 keep_worst(&mut worst, &row, None);
                 if has_named_phases {
-                    for name in &episode.names {
+                    for name in episode.names() {
                         keep_worst(
                             &mut worst,
                             &row,
@@ -155,7 +155,7 @@ impl<'a> NamespaceIncidents<'a> {
                     f64::INFINITY,
                 ));
             }
-            let failed = self.failed_requests(outage, episode, recovery.errors_end);
+            let failed = self.failed_requests(outage);
             rows.extend(failed.map(|count| row(MetricKey::FAILED_REQUESTS.with_op(op), count)));
         }
 
@@ -174,12 +174,11 @@ impl<'a> NamespaceIncidents<'a> {
         rows
     }
 
-    fn failed_requests(
-        &self,
-        outage: &Outage,
-        episode: &Episode,
-        errors_end: Option<Time>,
-    ) -> Option<SampledEstimate> {
+    fn failed_requests(&self, outage: &Outage) -> Option<SampledEstimate> {
+        let episode = &self.phases.grid.episodes()[outage.last_episode];
+        let recovery = &self.phases.aftermaths[outage.last_episode].recoveries[self.index];
+        let errors_end = recovery.errors_end;
+
         let op = outage.op;
         let end = errors_end
             .unwrap_or(episode.calm_until)
@@ -199,6 +198,7 @@ impl<'a> NamespaceIncidents<'a> {
         });
 
         let is_ongoing = outage.worst.seconds.is_lower_bound()
+            || recovery.has_permanent_errors(episode)
             || (errors_end.is_none() && end >= self.trials.case.duration);
         mean_count(
             &counts,
@@ -207,7 +207,7 @@ impl<'a> NamespaceIncidents<'a> {
         )
     }
 
-    /// Counts the lost writes that committed after the previous episode, and before this one ended.
+    /// Counts the writes that an episode loses, which mostly committed since the previous one.
     fn lost_writes(&self, position: usize) -> Option<SampledEstimate> {
         const PAUSE: Duration = Duration::from_nanos(1_000_000_000);
 
@@ -215,11 +215,6 @@ impl<'a> NamespaceIncidents<'a> {
         let grid = &self.phases.grid;
         let episodes = grid.episodes();
 
-        let end = if position + 1 == episodes.len() {
-            case.duration
-        } else {
-            episodes[position].active.end
-        };
         let lost_in = |times| {
             let bins = grid.bins_in(times);
             per_trial(&self.health, |health| {
@@ -232,14 +227,25 @@ impl<'a> NamespaceIncidents<'a> {
 
         let has_losses = |times| lost_in(times).iter().any(|&count| count > 0);
 
-        // Losses can reach back into earlier episodes, so the count starts where they pause.
+        // Losses can reach back into earlier episodes, so the count starts where they pause. Under
+        // an ongoing fault, a pause could be just a gap between writes.
+        let is_fault = |name: &String| case.faults.iter().any(|fault| fault.name == *name);
         let mut earlier_ends = episodes[..position]
             .iter()
             .rev()
+            .filter(|earlier| !earlier.ongoing.iter().any(is_fault))
             .map(|earlier| earlier.active.end);
         let start = earlier_ends
             .find(|&time| !has_losses(time..time + PAUSE))
             .unwrap_or(case.warmup);
+
+        // A split brain keeps losing writes through later episodes.
+        let mut later_ends = episodes[position..episodes.len() - 1]
+            .iter()
+            .map(|later| later.active.end);
+        let end = later_ends
+            .find(|&time| !has_losses(time..time + PAUSE))
+            .unwrap_or(case.duration);
 
         // If the trial's first or last writes are gone, a longer trial would have lost more.
         let episode = &episodes[position];

@@ -140,7 +140,7 @@ pub enum UnknownPhase {
 
 impl Case {
     /// With more names than this, incidents share their phases. The limit bounds time and memory.
-    pub(crate) const MAX_NAMED_INCIDENTS: usize = 16;
+    pub const MAX_NAMED_INCIDENTS: usize = 16;
 
     /// Lists the faults, then the peaks, then the cold start. The list is computed on each call.
     pub fn incidents(&self) -> Vec<Incident> {

@@ -16,7 +16,7 @@ use indexmap::IndexSet;
 
 use edgelag_base::{Duration, Time};
 
-use super::{Case, Incident, IncidentKind, SLICES, slice_width};
+use super::{Case, Incident, SLICES, slice_width};
 
 /// Shorter phases would have too few requests for percentiles.
 const SHORTEST_RECOVERY: Duration = Duration::from_nanos(5_000_000_000);
@@ -29,29 +29,48 @@ const BIN_DIVISOR: u64 = 16;
 /// Only this many incident starts and ends are followed by short bins, which bounds memory.
 const MAX_REFINED_CHANGES: usize = 64;
 
-/// One or more overlapping incidents, and the calm that follows them.
+/// A queue can take this long to show the damage of a step change.
+const STEP_CHANGE_ONSET: Duration = Duration::from_nanos(30_000_000_000);
+
+/// The time up to the end of an incident, and the calm that follows it.
+///
+/// An incident inside a longer one gets its own episode, so that its recovery is measured. With a
+/// peak from 50 s to 350 s and a fault from 60 s to 80 s, the first episode is active from 50 s to
+/// 80 s, and the peak is ongoing in its calm. The second starts and ends at 350 s.
 #[derive(Clone, Debug)]
 pub struct Episode {
-    /// When any of the incidents is active. Empty if the episode is a step change.
+    /// From the first start since the previous episode, if there is one, to the end.
     pub active: Range<Time>,
     /// The start of the next episode, or the end of the trial.
     pub calm_until: Time,
-    pub names: BTreeSet<String>,
+    /// The incidents that the system recovers from in the calm.
+    pub ended: BTreeSet<String>,
+    /// The incidents that continue through the calm.
+    pub ongoing: BTreeSet<String>,
+    /// Whether the calm starts with a cold start or a permanent fault. Neither has a scheduled end,
+    /// so the incident lasts until the system settles into a steady state.
+    pub is_step_change: bool,
     pub has_permanent_fault: bool,
 }
 
 impl Episode {
-    /// Returns true for a cold start or a permanent fault. Neither has a scheduled end, so the
-    /// incident lasts until the system settles into a steady state.
-    pub fn is_step_change(&self) -> bool {
-        self.active.is_empty()
+    /// Iterates over the names of all incidents involved.
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        self.ended.union(&self.ongoing)
+    }
+
+    /// Returns true if an incident continues into the next episode.
+    pub fn is_nested(&self) -> bool {
+        !self.ongoing.is_empty()
     }
 
     /// Extends the episode to cover a later one.
     pub fn absorb(&mut self, later: &Episode) {
-        self.active.end = self.active.end.max(later.active.end);
+        self.active.end = later.active.end;
         self.calm_until = later.calm_until;
-        self.names.extend(later.names.iter().cloned());
+        self.ended.extend(later.ended.iter().cloned());
+        self.ongoing.clone_from(&later.ongoing);
+        self.is_step_change = later.is_step_change;
         self.has_permanent_fault |= later.has_permanent_fault;
     }
 }
@@ -59,8 +78,10 @@ impl Episode {
 /// The bins that share one set of measurements. Repeats of an incident share their segments.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Segment {
-    /// The incidents that are active or, in a calm, that ended last.
-    pub names: BTreeSet<String>,
+    /// The incidents that are active, not counting step changes.
+    pub active: BTreeSet<String>,
+    /// In a calm, the incidents that ended last.
+    pub ended: BTreeSet<String>,
     pub position: SegmentPosition,
     pub in_busiest_hour: bool,
 }
@@ -83,16 +104,20 @@ pub struct TimeGrid {
     segment_by_bin: Vec<Option<usize>>,
     segments: IndexSet<Segment>,
     episodes: Vec<Episode>,
+    /// From each incident start that interrupts a calm to the next incident end.
+    onsets: Vec<Range<Time>>,
 }
 
 impl TimeGrid {
     pub fn new(case: &Case) -> TimeGrid {
         let incidents = case.timed_incidents();
-        let episodes = find_episodes(case, &incidents);
+        let occurrences = occurrences(case, &incidents);
+        let episodes = find_episodes(case, &occurrences);
         let busiest_hour = case.busiest_hour();
 
         let mut grid = TimeGrid {
             edges: bin_edges(case, &incidents, &episodes, &busiest_hour),
+            onsets: find_onsets(&occurrences, &episodes),
             episodes,
             ..TimeGrid::default()
         };
@@ -114,35 +139,35 @@ impl TimeGrid {
         grid
     }
 
+    /// Returns the segment that contains `time`. It lists only the incidents in `named`.
     fn classify(&self, time: Time, named: &[Incident], busiest_hour: &[Range<Time>]) -> Segment {
+        let active = named
+            .iter()
+            .filter(|incident| !incident.is_permanent && contains(incident.periods(), time));
         let mut segment = Segment {
-            names: BTreeSet::new(),
+            active: active.map(|incident| incident.name.clone()).collect(),
+            ended: BTreeSet::new(),
             position: SegmentPosition::BeforeFirst,
             in_busiest_hour: contains(busiest_hour, time),
         };
-        let Some(episode) = self.episodes[..self.started_episodes(time)].last() else {
+        let started = self
+            .episodes
+            .partition_point(|episode| episode.active.start <= time);
+        let Some(episode) = self.episodes[..started].last() else {
             return segment;
         };
 
-        segment.position = if episode.active.contains(&time) {
-            SegmentPosition::Active
-        } else {
-            let elapsed = time.since(episode.active.end);
-            let passed = offsets(SHORTEST_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
-                .take_while(|&offset| offset <= elapsed);
-            SegmentPosition::Calm(passed.last().unwrap_or_default())
-        };
+        if episode.active.contains(&time) || (episode.is_nested() && named.is_empty()) {
+            segment.position = SegmentPosition::Active;
+            return segment;
+        }
 
-        for incident in named {
-            let applies = match segment.position {
-                SegmentPosition::Active if incident.kind != IncidentKind::ColdStart => {
-                    contains(incident.periods(), time)
-                }
-                _ => true,
-            };
-            if applies && episode.names.contains(&incident.name) {
-                segment.names.insert(incident.name.clone());
-            }
+        let elapsed = time.since(episode.active.end);
+        let passed = offsets(SHORTEST_RECOVERY, SEGMENT_DIVISOR, Duration::ZERO)
+            .take_while(|&offset| offset <= elapsed);
+        segment.position = SegmentPosition::Calm(passed.last().unwrap_or_default());
+        if !named.is_empty() {
+            segment.ended.clone_from(&episode.ended);
         }
         segment
     }
@@ -200,25 +225,26 @@ impl TimeGrid {
         *self.segment_by_bin.get(bin)?
     }
 
-    /// Returns the episodes that start after `times.start`, and no later than `times.end`.
-    pub fn episodes_starting_in(&self, times: Range<Time>) -> &[Episode] {
-        &self.episodes
-            [self.started_episodes(times.start)..self.started_episodes(times.end.max(times.start))]
+    /// Returns the onsets that start after `times.start`, and no later than `times.end`.
+    pub fn onsets_in(&self, times: Range<Time>) -> &[Range<Time>] {
+        &self.onsets[self.onsets_until(times.start)..self.onsets_until(times.end.max(times.start))]
     }
 
-    /// Returns when an episode interrupts something that started in a calm, if one does.
+    /// Returns when an incident interrupts something that started in a calm, if one does.
     pub fn interruption(&self, times: Range<Time>) -> Option<Time> {
-        let started = &self.episodes[..self.started_episodes(times.start)];
-        let was_calm = started
-            .last()
-            .is_none_or(|last| last.active.end <= times.start);
-        let next = self.episodes_starting_in(times).first()?;
-        was_calm.then_some(next.active.start)
+        let earlier = &self.onsets[..self.onsets_until(times.start)];
+        let was_calm = earlier.last().is_none_or(|last| last.end <= times.start);
+        let next = self.onsets_in(times).first()?;
+        was_calm.then_some(next.start)
     }
 
-    fn started_episodes(&self, time: Time) -> usize {
-        self.episodes
-            .partition_point(|episode| episode.active.start <= time)
+    /// Returns true if an incident has started by `time`.
+    pub fn follows_incident(&self, time: Time) -> bool {
+        self.onsets_until(time) > 0
+    }
+
+    fn onsets_until(&self, time: Time) -> usize {
+        self.onsets.partition_point(|onset| onset.start <= time)
     }
 }
 
@@ -227,42 +253,128 @@ fn contains(sorted: &[Range<Time>], time: Time) -> bool {
     sorted.get(ended).is_some_and(|period| period.start <= time)
 }
 
-fn find_episodes(case: &Case, incidents: &[Incident]) -> Vec<Episode> {
-    let mut occurrences = Vec::new();
+/// One period of an incident.
+struct Occurrence<'a> {
+    incident: &'a Incident,
+    /// Empty for a step change.
+    times: Range<Time>,
+}
+
+impl Occurrence<'_> {
+    /// Returns true if it starts so soon after a step change at `time` that it would dilute the
+    /// damage. A short fault can't, so it gets an episode of its own.
+    fn overlaps_step_change(&self, time: Time) -> bool {
+        let is_long = self.times.end.since(self.times.start) > STEP_CHANGE_ONSET;
+        self.times.start < time + STEP_CHANGE_ONSET && (is_long || self.incident.kind.is_peak())
+    }
+}
+
+/// Lists the occurrences in the measured time, sorted by start.
+fn occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrence<'a>> {
+    let mut all = Vec::new();
     for incident in incidents {
-        for period in incident
-            .periods()
-            .iter()
-            .filter(|period| period.end > case.warmup || period.start == case.warmup)
-        {
-            let start = period.start.max(case.warmup);
-            let end = if incident.is_permanent {
-                start
-            } else {
-                period.end
-            };
-            occurrences.push(Episode {
-                active: start..end,
-                calm_until: case.duration,
-                names: BTreeSet::from([incident.name.clone()]),
-                has_permanent_fault: incident.is_permanent,
-            });
+        for period in incident.periods() {
+            if period.end > case.warmup || period.start == case.warmup {
+                let start = period.start.max(case.warmup);
+                let end = if incident.is_permanent {
+                    start
+                } else {
+                    period.end
+                };
+                all.push(Occurrence {
+                    incident,
+                    times: start..end,
+                });
+            }
         }
     }
-    occurrences.sort_by_key(|episode| episode.active.start);
+    all.sort_by_key(|occurrence| occurrence.times.start);
+    all
+}
+
+fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
+    let ends: BTreeSet<Time> = occurrences
+        .iter()
+        .map(|occurrence| occurrence.times.end)
+        .collect();
+    let mut upcoming = occurrences.iter().peekable();
+    let mut running: Vec<&Occurrence> = Vec::new();
+    let mut first_start = None;
 
     let mut episodes: Vec<Episode> = Vec::new();
-    for next in occurrences {
-        if let Some(last) = episodes.last_mut() {
-            if next.active.start <= last.active.end {
-                last.absorb(&next);
-                continue;
-            }
-            last.calm_until = next.active.start;
+    for end in ends {
+        while let Some(next) = upcoming.next_if(|next| next.times.start <= end) {
+            first_start.get_or_insert(next.times.start);
+            running.push(next);
         }
-        episodes.push(next);
+
+        let is_step_change = running
+            .iter()
+            .any(|occurrence| occurrence.times == (end..end));
+        if !is_step_change && is_outlasted(&running, end) {
+            continue;
+        }
+        while is_step_change
+            && let Some(next) = upcoming.next_if(|next| next.overlaps_step_change(end))
+        {
+            running.push(next);
+        }
+
+        let start = first_start.take().unwrap_or(end);
+        let names = |has_ended: bool| {
+            running
+                .iter()
+                .filter(|occurrence| (occurrence.times.end <= end) == has_ended)
+                .map(|occurrence| occurrence.incident.name.clone())
+                .collect()
+        };
+        let episode = Episode {
+            active: start..end,
+            calm_until: case.duration,
+            ended: names(true),
+            ongoing: names(false),
+            is_step_change,
+            has_permanent_fault: running
+                .iter()
+                .any(|occurrence| occurrence.incident.is_permanent),
+        };
+
+        // A permanent fault shows its steady state only after the incidents around it have ended.
+        running.retain(|occurrence| {
+            occurrence.times.end > end || (occurrence.incident.is_permanent && episode.is_nested())
+        });
+        if let Some(previous) = episodes.last_mut() {
+            previous.calm_until = start;
+        }
+        episodes.push(episode);
     }
     episodes
+}
+
+/// Returns true if a fault that started during an incident continues after that incident's `end`.
+/// The fault's own failover would then look like a recovery, so the two share an episode.
+fn is_outlasted(running: &[&Occurrence], end: Time) -> bool {
+    let Some(ending) = running
+        .iter()
+        .find(|occurrence| occurrence.times.end == end)
+    else {
+        return false;
+    };
+    running.iter().any(|other| {
+        !other.incident.kind.is_peak()
+            && other.times.start >= ending.times.start
+            && other.times.end > end
+    })
+}
+
+fn find_onsets(occurrences: &[Occurrence], episodes: &[Episode]) -> Vec<Range<Time>> {
+    let mut onsets = Vec::new();
+    for Occurrence { times, .. } in occurrences {
+        let next = episodes.partition_point(|episode| episode.active.end < times.start);
+        onsets.push(times.start..episodes[next].active.end);
+    }
+    onsets.dedup_by_key(|onset| onset.end);
+    onsets
 }
 
 fn bin_edges(

@@ -371,7 +371,7 @@ fn change(
     ))
 }
 
-/// Such as `never with every strict quorum; highest with R=1, W=1 (6.2%)`.
+/// Such as `never with every strict quorum; up to 6.2% with R=1, W=1`.
 fn tiers(
     run: &DecidedRun,
     sheet: &Sheet,
@@ -410,11 +410,11 @@ fn tiers(
             if all.chars().count() > MAX_LIST_CHARACTERS =>
         {
             let extreme = if series.metric().better() == Better::Higher {
-                "lowest"
+                "down to"
             } else {
-                "highest"
+                "up to"
             };
-            format!("{best} {best_names}; {extreme} {worst_names} ({worst})")
+            format!("{best} {best_names}; {extreme} {worst} {worst_names}")
         }
         _ => all,
     }

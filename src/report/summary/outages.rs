@@ -20,6 +20,9 @@ use crate::text::numbers::{amount, number, percent};
 /// From this fraction of disrupted requests, an outage is total instead of partial.
 const TOTAL_OUTAGE: f64 = 0.9;
 
+/// The longest downtime also describes the locations that may have this fraction of it.
+const HARDEST_HIT: f64 = 0.8;
+
 /// A sentence counts more locations than this instead of naming them.
 const MAX_NAMED_LOCATIONS: usize = 3;
 
@@ -393,8 +396,8 @@ impl<'a> Reach<'a> {
             .iter()
             .copied()
             .filter(|(_, local)| local.range().0 > 0.0);
-        let (hardest_hit, others): (Vec<_>, Vec<_>) =
-            confirmed.partition(|(_, local)| local.range().1 >= outage.worst.seconds.value / 2.0);
+        let (hardest_hit, others): (Vec<_>, Vec<_>) = confirmed
+            .partition(|(_, local)| local.range().1 >= HARDEST_HIT * outage.worst.seconds.value);
         let elsewhere = others
             .iter()
             .map(|(_, local)| local.seconds.value)
@@ -424,7 +427,7 @@ impl<'a> Reach<'a> {
         } = self.outage;
         let is_possible = locations
             .iter()
-            .all(|(_, local)| local.range().1 >= worst.seconds.value / 2.0);
+            .all(|(_, local)| local.range().1 >= HARDEST_HIT * worst.seconds.value);
         let is_total =
             (combined.failed + combined.stalled) as f64 > TOTAL_OUTAGE * combined.requests;
         self.hardest_hit.len() == locations.len() || (is_possible && is_total)

@@ -494,7 +494,7 @@ fn faults(candidate: &Candidate) -> Vec<String> {
         let case = results.case;
         for incident in case.incidents() {
             if let IncidentKind::Fault(kind) = incident.kind {
-                let key = (escape(&incident.name), kind, when(case, &incident.timing));
+                let key = (escape(&incident.name), kind, when(case, &incident));
                 let target = fault_target(case, &incident);
                 targets.entry(key).or_default().push(target);
             }
@@ -529,11 +529,7 @@ fn peaks(case: &Case) -> Vec<String> {
             }
             _ => format!("bursts of {} operations/s", number(added_rate(case, peak))),
         };
-        format!(
-            "{}: {size} {}",
-            escape(&peak.name),
-            when(case, &peak.timing)
-        )
+        format!("{}: {size} {}", escape(&peak.name), when(case, peak))
     });
     texts.unique().collect()
 }
@@ -619,20 +615,40 @@ fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
     vec![format!("{} {arrow} {}", end(&ends.from), end(&ends.to))]
 }
 
-fn when(case: &Case, timing: &Timing) -> String {
-    let periods = match timing {
+fn when(case: &Case, incident: &Incident) -> String {
+    let periods = match &incident.timing {
         Timing::Fixed(periods) => periods,
         Timing::Constant => return "throughout".to_owned(),
         Timing::Random => return "at random times".to_owned(),
     };
     match &periods[..] {
         [] => "after the end".to_owned(),
-        [only] => period_in_words(case, only),
+        [only] => period_in_words(case, only) + &overlap(case, &incident.name, only),
         [first, ..] => format!(
             "{} times, first {}",
             periods.len(),
             period_in_words(case, first)
         ),
+    }
+}
+
+/// Names an incident that is already active when `period` starts, because the two then share their
+/// damage in the table.
+fn overlap(case: &Case, name: &str, period: &Range<Time>) -> String {
+    if case.faults.len() > Case::MAX_NAMED_INCIDENTS {
+        return String::new();
+    }
+
+    let is_active = |other: &Incident| {
+        other.name != name
+            && other
+                .periods()
+                .iter()
+                .any(|active| active.contains(&period.start))
+    };
+    match case.timed_incidents().into_iter().find(is_active) {
+        Some(other) => format!(", overlapping {}", escape(&other.name)),
+        None => String::new(),
     }
 }
 

@@ -284,11 +284,11 @@ impl<'a> Sheet<'a> {
             };
             let is_needed = match role {
                 Role::Objective | Role::Threshold(_) | Role::Shown => true,
-                Role::Default
-                    if series.metric().coverage() == Coverage::Incident
-                        && series.metric() != MetricKey::LOST_WRITES =>
-                {
-                    series.values().any(|value| value.value() > 0.0)
+                Role::Default if series.metric().coverage() == Coverage::Incident => {
+                    // If every case put writes at risk, losing none is a result too.
+                    let risks_writes = series.metric() == MetricKey::LOST_WRITES
+                        && series.cells.iter().all(|cell| cell.value.is_ok());
+                    risks_writes || series.values().any(|value| value.value() > 0.0)
                 }
                 Role::Default => series.values().next().is_some(),
                 Role::Harm => series.has_harm(),

@@ -476,8 +476,10 @@ impl<'a> Layout<'a> {
             .candidate(self.sheet.subjects[subject].case)
             .value(selector)
             .ok()?;
-        (metric.name == MetricName::Latency && are_different(metric, &before, worst))
-            .then(|| self.run.text_without_interval(metric, &before))
+        (metric.name == MetricName::Latency
+            && before.value() < worst.value()
+            && are_different(metric, &before, worst))
+        .then(|| self.run.text_without_interval(metric, &before))
     }
 
     /// Appends the bound on a maximum, such as `4.8 s (≤ 15 s)`, where a threshold or `-v` needs

@@ -38,9 +38,13 @@ pub fn seconds(value: f64) -> String {
     with_unit(Rounded::new(Unit::Seconds, value, 0), Unit::Seconds)
 }
 
-/// Formats a duration that has no sampling error, with one more digit than an estimate.
-pub fn exact_time(seconds: f64) -> String {
-    precise(Unit::Seconds, seconds)
+/// Formats a duration that has no sampling error, with three significant digits.
+pub fn exact_time(value: f64) -> String {
+    if Rounded::new(Unit::Seconds, value, 1).number >= 100.0 {
+        seconds(value)
+    } else {
+        precise(Unit::Seconds, value)
+    }
 }
 
 /// Formats a value with one more digit than summaries show.

@@ -212,7 +212,7 @@ impl NamespaceTally {
 
     /// Counts a followed write that commits before the `duration`. `write.since` has the same order
     /// as `readers`.
-    pub(super) fn count_windows(
+    pub(crate) fn count_windows(
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,

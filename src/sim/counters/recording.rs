@@ -152,24 +152,29 @@ impl Segmented<NamespaceTally> {
         now: Time,
         failure: Option<Failure>,
     ) -> Time {
-        let mut time = request.invoked;
+        let invoked = request.invoked;
         let Some(health) = &mut self.total.health else {
-            return time;
+            return invoked;
         };
-
-        let mut disruption = None;
-        if failure.is_some() || now.since(time) > STALL_TIME {
-            time = self.grid.interruption(time..now).unwrap_or(time);
-            let failed = u64::from(failure.is_some()) * request.weight;
-            disruption = Some(Disruption {
-                failed,
-                stalled: request.weight - failed,
-                from: time,
-                until: now.min(request.invoked + STALL_TIME).max(time),
-                ended: now,
-            });
+        if failure.is_none() && now.since(invoked) <= STALL_TIME {
+            health.count_request(self.grid.bin_at(invoked), request, None);
+            return invoked;
         }
-        health.count_request(self.grid.bin_at(time), request, disruption);
+
+        // A request that an earlier incident had already stalled stays part of that outage.
+        let time = self.grid.interruption(invoked..now).unwrap_or(invoked);
+        let was_stalled = time > invoked + STALL_TIME && self.grid.follows_incident(invoked);
+        let from = if was_stalled { invoked } else { time };
+
+        let failed = u64::from(failure.is_some()) * request.weight;
+        let disruption = Disruption {
+            failed,
+            stalled: request.weight - failed,
+            from,
+            until: now.min(invoked + STALL_TIME).max(from),
+            ended: now,
+        };
+        health.count_request(self.grid.bin_at(from), request, Some(disruption));
         time
     }
 
@@ -257,11 +262,11 @@ impl Segmented<NamespaceTally> {
         }
     }
 
-    /// Counts the staleness windows of a tracked write, right-censored at `until`.
+    /// Adds the staleness windows of a tracked write to its segments, right-censored at `until`.
     ///
     /// An incident can prolong the windows that are open when it starts, so it gets their full
     /// length. The calm before it sees them censored at that point.
-    pub(crate) fn count_followed(
+    pub(crate) fn count_windows_by_segment(
         &mut self,
         readers: &[LocationIx],
         write: &SpreadWrite,
@@ -269,13 +274,10 @@ impl Segmented<NamespaceTally> {
         weight: u64,
     ) {
         let closes_at = write.since.iter().copied().fold(write.committed, Time::max);
-        let episodes = self
-            .grid
-            .episodes_starting_in(write.committed..closes_at.min(until));
-        let [first, last] =
-            [episodes.first(), episodes.last()].map(|episode| Some(episode?.active.start));
+        let onsets = self.grid.onsets_in(write.committed..closes_at.min(until));
+        let [first, last] = [onsets.first(), onsets.last()].map(|onset| Some(onset?.start));
 
-        self.record(last.unwrap_or(write.committed), |tally| {
+        self.record_in_segment(last.unwrap_or(write.committed), |tally| {
             tally.count_windows(readers, write, until, weight);
         });
         if let Some(start) = first {

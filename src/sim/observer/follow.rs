@@ -256,6 +256,16 @@ impl Observers {
         let location = locations[usize::from(position)];
         let serving = view.would_serve(id.namespace, location, &followed.write, is_applied);
 
+        if !serving.fresh && view.groups[id.namespace].spec.has_faults {
+            let onsets = view.context.trial.grid.onsets_in(followed.committed..now);
+            if onsets
+                .first()
+                .is_some_and(|onset| state.since < onset.start)
+            {
+                state.closed_before_fault = state.since;
+            }
+        }
+
         state.since = if serving.fresh {
             state.since.min(now)
         } else {

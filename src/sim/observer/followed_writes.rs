@@ -60,6 +60,8 @@ pub(crate) struct FollowedWrite {
 pub(super) struct ReaderState {
     /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
     pub(super) since: Time,
+    /// When the window closed, if a later fault reopened it. Otherwise, [`Time::NEVER`].
+    pub(super) closed_before_fault: Time,
     /// Whether all replicas have the write, and no cache that the location reads through has an
     /// older version. The location is then no longer checked, unless one comes back.
     pub(super) settled: bool,
@@ -74,6 +76,7 @@ pub(super) struct ReaderState {
 impl ReaderState {
     const NOT_CHECKED: ReaderState = ReaderState {
         since: Time::NEVER,
+        closed_before_fault: Time::NEVER,
         settled: false,
         is_due: false,
         awaits_replicas: true,

@@ -37,7 +37,18 @@ impl Trial<'_> {
             committed: followed.committed,
             since,
         };
-        tally.count_followed(&namespace.visibility.readers, &write, until, weight);
+        let readers = &namespace.visibility.readers;
+        tally.total.count_windows(readers, &write, until, weight);
+
+        // A lost disk reopens the windows of all earlier writes. That counts toward the maximum, but in
+        // a phase's percentiles it would only measure how long the trial had run.
+        if !tally.segments.is_empty() {
+            let mut first_spread = write.clone();
+            for (since, reader) in first_spread.since.iter_mut().zip(&followed.readers) {
+                *since = reader.closed_before_fault.min(*since);
+            }
+            tally.count_windows_by_segment(readers, &first_spread, until, weight);
+        }
 
         let has_spread = write.since.iter().all(|&since| since <= until);
         if has_spread && write.began < namespace.visibility.examples_until {

@@ -134,8 +134,10 @@ export function findFaults(screenWidth) {
       const known = values
         .filter(({ heading }) => heading.includes(metric))
         .map(({ text }) => (/^(never|none seen)/.test(text) ? "0%" : bare(text)));
-      // The table of a large comparison omits most cases, including some that the summary names.
-      for (const text of prose.filter((text) => !/; (highest|lowest) with /.test(text))) {
+      for (const text of prose) {
+        // Without all metrics, the tables omit most cases, and the summary may name one of those.
+        if (!document.querySelector("#all-metrics") && /; (up|down) to /.test(text)) continue;
+
         for (const [, value] of phrases.flatMap((phrase) => [
           ...text.matchAll(new RegExp(phrase, "g")),
         ])) {

@@ -29,6 +29,7 @@ fn run(parts: &[&str], options: &str) -> Run {
     Run::new(&parts.join("\n"), options)
 }
 
+/// Every write fails until the promotion, and the phase can be up to a quarter longer than that.
 #[test]
 fn time_after_a_permanent_fault_does_not_dilute_its_failover() {
     let fault = "fault.crash = { what.replica-down.at = 'IAD', start = '60s' }";
@@ -37,6 +38,7 @@ fn time_after_a_permanent_fault_does_not_dilute_its_failover() {
     }
 }
 
+/// In each case, a longer trial would show more damage.
 #[test]
 fn damage_that_outlasts_the_trial_is_a_lower_bound() {
     let errors =
@@ -44,9 +46,11 @@ fn damage_that_outlasts_the_trial_is_a_lower_bound() {
     let split_brain = "fault.f = { what.partition.at = ['IAD'], start = '60s' }";
     let random = "fault.f = { what.replica-down.at = 'IAD', rate = '20/h', for = '30s' }";
     let peak = "peak.blip = { factor = 1.1, start = '60s', for = '5s' }";
+    let later_peak = &peak.replace("60s", "100s");
 
     for (parts, options, metric) in [
         (&[STORE, errors][..], "", "read.failed_requests"),
+        (&[STORE, errors, later_peak], "", "read.failed_requests"),
         (&[PRIMARY, split_brain], "", "lost_writes"),
         (&[STORE, CRASH], "--duration 70s", "read.longest_outage"),
         (&[STORE, CRASH], "--duration 70s", "read.failed_requests"),
@@ -61,6 +65,7 @@ fn damage_that_outlasts_the_trial_is_a_lower_bound() {
     }
 }
 
+/// Demand rises from 80% to 240% of capacity, although the short queue keeps latency under 1 s.
 #[test]
 fn a_permanent_slowdown_can_overload_the_servers() {
     let fault = "fault.f = { what.site-slow = { at = 'IAD', factor = 3 }, start = '60s' }";
@@ -68,6 +73,7 @@ fn a_permanent_slowdown_can_overload_the_servers() {
     assert!(run.line("overload").starts_with("FAIL"));
 }
 
+/// 180 reads per second at 10 ms each are 180% of capacity.
 #[test]
 fn a_closed_loop_client_does_not_hide_an_overload() {
     let cron = "client.cron = { at = 'IAD', arrivals.closed = { clients = 1, think = '10s' } }";
@@ -76,6 +82,7 @@ fn a_closed_loop_client_does_not_hide_an_overload() {
     run.line("can't keep up");
 }
 
+/// The only replica is down for 60 s.
 #[test]
 fn blocked_clients_are_down_until_their_response_arrives() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], timeout = '2min' }";
@@ -87,6 +94,7 @@ fn blocked_clients_are_down_until_their_response_arrives() {
     );
 }
 
+/// The slowdown lasts 60 s.
 #[test]
 fn requests_that_are_always_slow_stall_only_if_they_get_much_slower() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], service = '1200ms' }";
@@ -117,6 +125,7 @@ fn a_harmless_peak_does_not_split_a_loss() {
     run(&[PRIMARY, CRASH, blip], "").assert_within("", "lost_writes", 32.0..=50.0);
 }
 
+/// The old primary needs only its 2 s of lag to catch up.
 #[test]
 fn a_failover_recovers_although_reads_now_go_to_a_backup() {
     run(&[PRIMARY, CRASH], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
@@ -144,4 +153,98 @@ fn the_summary_mentions_a_shorter_outage_at_other_locations() {
     let run = run(&[PRIMARY, fault], "--set app.at=['IAD','FRA']");
     // Promotion takes 30 s, and the clients need another second to find the new primary.
     run.line("120 s in Washington and up to 31 s elsewhere");
+}
+
+/// As without the other incident, a third of the reads are rejected until the server keeps up.
+#[test]
+fn a_long_incident_does_not_dilute_a_cold_start() {
+    for other in [
+        "peak.blip = { factor = 1.01, start = '0s', for = '10min' }",
+        "peak.blip = { factor = 1.01, start = '2s', for = '10min' }",
+        "fault.f = { what.site-slow = { at = 'IAD', factor = 1.01 }, start = '0.1s', for = '400s' }",
+    ] {
+        let options = "--set queue=20 --set reads=250/s --set cache.edge.ttl=5min";
+        run(&[SERVER, "start = 'cold'", other], options).assert_within(
+            "",
+            "read.error_rate",
+            0.23..=0.35,
+        );
+    }
+}
+
+/// Each outage lasts 60 s, in which 55 reads per second fail.
+#[test]
+fn a_long_peak_does_not_add_up_separate_outages() {
+    let again = "fault.again = { what.replica-down.at = 'IAD', start = '200s', for = '60s' }";
+    let sale = "peak.sale = { factor = 1.1, start = '50s', for = '300s' }";
+    let run = run(&[STORE, CRASH, again, sale], "");
+    run.assert_within("", "read.longest_outage", 59.0..=62.0);
+    run.assert_within("", "read.failed_requests", 3_150.0..=3_450.0);
+}
+
+/// At half speed, 30 × 60 reads queue up, which then drain at 20 per second. Waits exceed one
+/// second for all but the first 2 and the last 5 of those 150 seconds.
+#[test]
+fn a_peak_does_not_hide_a_slow_recovery() {
+    let fault =
+        "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";
+    for (start, length) in [(50, 110), (50, 400), (125, 5), (125, 400)] {
+        let peak =
+            format!("peak.blip = {{ factor = 1.001, start = '{start}s', for = '{length}s' }}");
+        let run = run(&[SERVER, fault, &peak], "--duration 10min");
+        run.assert_within("", "recovery", 80.0..=105.0);
+        run.assert_within("", "read.longest_outage", 130.0..=155.0);
+    }
+}
+
+/// Misses decay as e^(−t / 20 s) toward a long-run ratio of 20 / 320, which takes about 55 s.
+#[test]
+fn expiry_waves_do_not_change_the_recovery_from_a_cold_start() {
+    for duration in ["10min", "13min", "30min"] {
+        let options = format!(
+            "--set service=1ms --set reads=250/s --set cache.edge.ttl=5min --duration {duration}"
+        );
+        run(&[SERVER, "start = 'cold'"], &options).assert_within("", "recovery", 48.0..=60.0);
+    }
+}
+
+/// Writes reach Frankfurt after 2.05 s. The old primary returns with an empty disk, which has no
+/// bearing on how fast earlier writes spread.
+#[test]
+fn a_lost_disk_does_not_make_earlier_writes_stale_in_hindsight() {
+    let fault = "fault.f = { what.replica-down = { at = 'IAD', disk = 'lost' }, start = '200s', for = '60s' }";
+    let run = run(
+        &[PRIMARY, fault],
+        "--set app.at=['IAD','FRA'] --set fan_out=per-key",
+    );
+
+    let rows = run.folder.table("out/summary.csv");
+    let before = rows
+        .iter()
+        .filter(|row| row["phase"] == "before" && row["metric"] == "staleness");
+    let longest = before
+        .map(|row| row["value"].parse().unwrap())
+        .fold(0.0, f64::max);
+    assert!((2.0..2.2).contains(&longest), "{}", run.text());
+}
+
+/// The backup misses 20 × 60 writes, and copies 30 per second.
+#[test]
+fn a_peak_does_not_hide_a_slow_catch_up() {
+    let store = "
+        trials = 4
+        client.writers = { at = 'IAD', writes = '20/s' }
+        client.readers = { at = 'FRA', reads = '30/s' }
+        fault.f = { what.replica-down.at = 'FRA', start = '60s', for = '60s' }
+        [namespace.db]
+        keys = 1000
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { fan_out = 'log', lag = '100ms' }
+        catch_up.rate = '30/s'
+    ";
+    for (start, length) in [(50, 85), (50, 100), (121, 400)] {
+        let peak =
+            format!("peak.blip = {{ factor = 1.001, start = '{start}s', for = '{length}s' }}");
+        run(&[&peak, store], "--duration 10min").assert_within("", "recovery", 37.0..=47.0);
+    }
 }

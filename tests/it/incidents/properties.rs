@@ -5,7 +5,7 @@ use rand::seq::IndexedRandom;
 use serde_json::Value;
 
 use edgelag_base::RngStream;
-use edgelag_model::case::{MetricKey, MetricName};
+use edgelag_model::case::{Coverage, MetricKey, MetricName};
 use edgelag_report::amount;
 use edgelag_report::text::format::capitalized;
 use edgelag_report::text::numbers::precise;
@@ -107,16 +107,6 @@ fn calm_time_changes_no_reported_value() {
                 continue;
             };
 
-            // Known gap: a late burst that queues less than one request on average doesn't extend
-            // the recovery phase, so the queue metrics of the next phase average over it.
-            let is_queue = matches!(
-                key(entry).name,
-                MetricName::QueueWait | MetricName::QueueLength
-            );
-            if is_queue && entry["phase"] == "after" {
-                continue;
-            }
-
             // Cold starts and permanent faults have no scheduled end.
             let is_detected = entry["phase"] == "recovery"
                 || (entry["phase"] == "during" && !draw_scenario(seed, 0, 0).contains("for ="));
@@ -130,6 +120,52 @@ fn calm_time_changes_no_reported_value() {
 
     assert!(changed.is_empty(), "{}", changed.join("\n"));
     assert!(compared > 500, "only {compared} values");
+}
+
+/// A peak of 0.1% changes nothing but the phases. Wherever it starts and ends, it must not hide any
+/// errors, nor change an incident's totals. The allowance for chance is the same as above.
+#[test]
+#[ignore = "slow"]
+fn a_harmless_peak_changes_no_damage() {
+    const PEAKS: [(u32, u32); 5] = [(0, 140), (30, 100), (42, 90), (2, 43), (45, 2)];
+
+    let (mut compared, mut changed) = (0, Vec::new());
+    for seed in 0..28 {
+        let scenario = draw_scenario(seed, 40, 180);
+        // Overlapping peaks are rejected.
+        if scenario.contains("peak.") {
+            continue;
+        }
+
+        let (start, length) = PEAKS[seed as usize % PEAKS.len()];
+        let peak =
+            format!("peak.blip = {{ factor = 1.001, start = '{start}s', for = '{length}s' }}");
+        let alone = Run::new(&scenario, "");
+        let overlapped = Run::new(&format!("{peak}\n{scenario}"), "");
+
+        for entry in alone.list("metrics") {
+            let is_total = key(entry).coverage() == Coverage::Incident;
+            if !is_total && key(entry).name != MetricName::ErrorRate {
+                continue;
+            }
+            let other = overlapped.metric("", entry["metric"].as_str().unwrap());
+            let Some(((a, a_width), (b, b_width))) =
+                value_and_width(entry).zip(value_and_width(other))
+            else {
+                continue;
+            };
+
+            // A short peak is a phase too, and can single out the worst seconds of a fault.
+            let change = if is_total { (a - b).abs() } else { a - b };
+            compared += 1;
+            if change > a_width + b_width + 0.25 * a.max(b) {
+                changed.push(format!("seed {seed}: {entry} became {b}"));
+            }
+        }
+    }
+
+    assert!(changed.is_empty(), "{}", changed.join("\n"));
+    assert!(compared > 150, "only {compared} values");
 }
 
 #[test]

@@ -342,7 +342,10 @@ fn the_summary_says_first_that_no_fix_passes() {
 #[test]
 #[ignore = "slow"]
 fn the_summary_says_if_operations_fail_with_a_fix() {
-    for (down, harm) in [("SIN", "Write errors"), ("IAD", "Read errors")] {
+    for (down, requests, harm) in [
+        ("SIN", "writes", "Write errors"),
+        ("IAD", "reads and writes", "Read errors"),
+    ] {
         let outage = formatdoc! {"
             timeout = '5s'
             [fault.outage]
@@ -353,7 +356,10 @@ fn the_summary_says_if_operations_fail_with_a_fix() {
         let folder = Folder::empty().file("s.toml", backups("").replace("[client.users]", &outage));
 
         let summary = Fixes::in_folder(&folder, "--trials 8").summary();
-        assert!(summary.contains(" are down for "), "{summary}");
+        assert!(
+            summary.contains(&format!(", {requests} are down for ")),
+            "{summary}"
+        );
         assert!(folder.text("results/s/report.html").contains(harm));
     }
 }

@@ -3,11 +3,10 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::MetricKey;
 use edgelag_report::charts::Tone;
 use edgelag_report::charts::story::{Lane, Period, Step, Story};
 use edgelag_report::charts::values::for_drawing;
-use edgelag_report::text::numbers::amount;
+use edgelag_report::text::numbers::exact_time;
 
 /// Periods and steps go into the lane that was begun last.
 pub(super) struct Sheet {
@@ -125,7 +124,7 @@ impl Sheet {
     }
 }
 
-/// With the digits of the summary, and never broken across lines.
+/// Formats a duration as the terminal does, but never breaks it across lines.
 pub(super) fn duration(span: Duration) -> String {
-    amount(MetricKey::MAX_STALENESS, span.as_secs_f64()).replace(' ', "\u{a0}")
+    exact_time(span.as_secs_f64()).replace(' ', "\u{a0}")
 }
