@@ -3,14 +3,10 @@
 
 mod check;
 mod load;
-mod offered_load;
 mod presets;
 mod resolve;
-mod sampling;
 mod schema;
-mod sizing;
 mod spec;
-mod start;
 mod starter;
 pub mod text;
 
@@ -25,7 +21,6 @@ pub use load::{
 pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
 pub use resolve::thresholds::parse_selector;
 pub use schema::schema;
-pub use start::TURNOVERS;
 pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 

@@ -9,7 +9,7 @@
 //! The same holds for samples. A field is a [`Dependence`] unless it stays true when most other
 //! keys are absent, when hits of hot keys are thinned, and when only windows of time are
 //! simulated. A comment that speaks only of single operations or of one key says that, too. A time
-//! for which an operation keeps acting also belongs in the margin (`scenario/sampling/margin.rs`).
+//! for which an operation keeps acting also belongs in the margin (`plan/sampling/margin.rs`).
 //! And a field is a [`Disturbance`] unless requests still reach each queue one by one, at a
 //! constant rate, and whatever became of earlier ones.
 

@@ -1,9 +1,6 @@
-//! How many trials a case gets, and what they cost.
+//! How many trials a case gets.
 
 use edgelag_base::limits::TRIALS;
-
-use super::{Case, Population};
-use crate::cache::Tier;
 
 /// Each round multiplies the number of trials by this factor.
 const GROWTH: u32 = 4;
@@ -71,78 +68,6 @@ impl Rounds {
     /// The number of trials after each round; at least one.
     pub fn totals(self) -> impl Iterator<Item = u32> {
         std::iter::successors(Some(self.first), move |&trials| self.after(trials))
-    }
-}
-
-impl Case {
-    /// The approximate work of one trial, in events. It follows from the scenario alone, so a
-    /// budget in this unit gives the same results on any machine.
-    ///
-    /// The weights were fitted to CPU times; an event takes about 0.1 µs.
-    pub fn events(&self) -> f64 {
-        /// Setting up, saving and analyzing the counts of one namespace at one location.
-        const PER_TALLY: f64 = 4_000.0;
-        /// A message with the work that it causes.
-        const PER_MESSAGE: f64 = 4.0;
-
-        let mut operations = 0.0;
-        let mut messages = 0.0;
-        for clients in &self.populations {
-            let namespace = &self.namespaces[clients.namespace];
-            let replicas = f64::from(namespace.placement.count());
-            let writes = clients.writes_per_second();
-
-            operations += clients.operations_per_second();
-            messages += writes * (2.0 * replicas + namespace.visibility.readers.len() as f64);
-        }
-
-        // Most reads of a full trial take a shortcut, unless they need events in time order.
-        let per_read = if self.sample.is_some() || self.needs_time_order() {
-            2.0 * PER_MESSAGE
-        } else {
-            2.0
-        };
-        let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
-        // A sample with queues may need a second pass.
-        let passes = if self.sample.is_some() && self.has_queues() {
-            2.0
-        } else {
-            1.0
-        };
-
-        let tallies = (self.locations.len() + 1) * self.namespaces.len();
-        let of_closed_loops = self.closed_loops().lowest_rate * self.duration.as_secs_f64();
-        passes * per_operation * (self.simulated_operations() + of_closed_loops)
-            + 2.0 * PER_MESSAGE * self.simulated_polls()
-            + PER_TALLY * tallies as f64
-    }
-
-    /// An upper estimate of the fetches that `refresh_every` causes in one trial.
-    fn simulated_polls(&self) -> f64 {
-        let mut polls = 0.0;
-        for index in self.namespace_indices() {
-            let namespace = &self.namespaces[index];
-            let seconds = self.duration.since(namespace.begins).as_secs_f64();
-            let rates = self.clients(index).map(Population::operations_per_second);
-            let operations = seconds * rates.sum::<f64>();
-
-            for tier in Tier::ALL {
-                let Some(rules) = namespace.tier(tier) else {
-                    continue;
-                };
-                let Some(interval) = rules.refresh_every else {
-                    continue;
-                };
-
-                let caches =
-                    namespace.visibility.readers.len() as f64 * f64::from(rules.sub_caches);
-                let limit = namespace.own_limited_caches(tier);
-                let keys = namespace.catalog.count() as f64;
-                let entries = caches * limit.map_or(keys, |limit| limit.entries.min(keys));
-                polls += entries.min(operations) * seconds / interval.as_secs_f64();
-            }
-        }
-        polls * self.simulated_operations() / self.operations().max(1.0)
     }
 }
 

@@ -8,6 +8,7 @@ pub(crate) mod faults;
 pub(crate) mod missing_results;
 pub(crate) mod names;
 pub(crate) mod namespaces;
+pub(crate) mod sample_advice;
 pub(crate) mod size_limits;
 pub(crate) mod steps;
 pub(crate) mod system_limits;

@@ -9,6 +9,7 @@ use itertools::Itertools;
 use edgelag_base::limits::{COUNTED_IN_CASE, COUNTED_IN_TRIAL};
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
+use edgelag_plan::{Times, has_timeline};
 
 use super::any_of::{AnyOf, losses};
 use super::comparison::{
@@ -25,14 +26,13 @@ use super::step_errors::clarify_step_errors;
 use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
 use super::system_values::{SystemValue, values_of_case};
 use super::{SWEEP, Scenario, Variant};
+use crate::check::sample_advice::{explain_size, size_warning};
 use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::presets::Preset;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
-use crate::sampling::advice::{explain_size, size_warning};
-use crate::sizing::{Times, has_timeline};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
 

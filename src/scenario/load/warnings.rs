@@ -4,6 +4,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 
 use edgelag_model::case::Case;
+use edgelag_model::faults::Schedule;
 
 use super::Scenario;
 use crate::check::missing_results::thresholds_without_results;
@@ -15,7 +16,6 @@ use crate::check::warnings::overload::{billed_without_capacity, overloads};
 use crate::check::warnings::samples::sample_warnings;
 use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes, peak_warnings};
-use crate::start::fault_warnings;
 use crate::text::quoted;
 
 /// Whether a summary will follow the warnings.
@@ -174,4 +174,25 @@ fn warnings_without_subject(case: &Case) -> Vec<String> {
 
     texts.extend(missing_repairs(case));
     texts
+}
+
+/// Warns of faults that start before the measurement, and so have no baseline.
+fn fault_warnings(case: &Case) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for fault in &case.faults {
+        if let Schedule::At { from, .. } = fault.schedule
+            && from < case.warmup
+        {
+            let text = format!(
+                "fault `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
+                 measured, and there is no baseline before it",
+                fault.name,
+                from.as_secs_f64(),
+                case.warmup.as_secs_f64()
+            );
+            let subject = format!("begin of {}", fault.name);
+            warnings.push(Warning { subject, text });
+        }
+    }
+    warnings
 }

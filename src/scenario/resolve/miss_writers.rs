@@ -7,8 +7,8 @@ use std::sync::Arc;
 use edgelag_base::PopulationIx;
 use edgelag_model::case::{Namespace, Population, PopulationKeys, Stream};
 use edgelag_model::workload::{Mix, OpKind, PopularitySpec};
+use edgelag_plan::offered_load::share_of_renewals;
 
-use crate::offered_load::share_of_renewals;
 use crate::resolve::flows::ClientDrafts;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;

@@ -20,9 +20,9 @@ mod miss_writers;
 mod namespaces;
 mod networks;
 mod peaks;
+mod plan;
 mod prices;
 mod replicas;
-mod sample;
 mod sites;
 mod split;
 mod stations;
@@ -43,6 +43,7 @@ use edgelag_model::case::{Case, Namespace, Population, Rounds};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
+use edgelag_plan::{StartPlan, Times, choose_duration, needed_warmup};
 
 use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
@@ -66,9 +67,7 @@ use crate::resolve::sites::Sites;
 use crate::resolve::stations::{check_stations, set_stations};
 use crate::resolve::thresholds::set_thresholds;
 use crate::resolve::traces::CaseTraces;
-use crate::sizing::{Times, choose_duration, choose_rounds, missing_effort, needed_warmup};
-use crate::spec::file::ScenarioFile;
-use crate::start::set_start;
+use crate::spec::file::{ScenarioFile, StartSpec};
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
 
 /// The inputs that all cases of a scenario share. The caches avoid building the same network and
@@ -114,7 +113,7 @@ pub(crate) fn resolve(
     let site_locations = draft.sites.locations_by_table.clone();
 
     let mut case = draft.into_case(label, common.policies)?;
-    set_start(&mut case, file.start);
+    StartPlan::new(&case).apply(&mut case);
 
     let mut errors = Vec::new();
     check_stations(&case, file, &site_locations, &mut errors);
@@ -125,16 +124,7 @@ pub(crate) fn resolve(
     errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 
-    sample::set_sample(&mut case, file, document, is_sized)?;
-    case.rounds = choose_rounds(&case, file);
-    if is_sized && let Some(effort) = missing_effort(&case) {
-        return Err(Diagnostic::new_with_help(
-            "this traffic takes too long to simulate to a steady state",
-            document.span_of("client"),
-            format!("allow more time with --effort {effort}"),
-        )
-        .into());
-    }
+    plan::plan_run(&case, file, document, is_sized)?.apply(&mut case);
     case.limits = file.limits.of_trial(case.rounds.first());
     set_thresholds(&mut case, file, document)?;
     Ok(case)
@@ -170,13 +160,14 @@ fn with_times<'f>(
     }
 
     let mut case = CaseDraft::resolve(file, document, common)?.into_case("", common.policies)?;
-    set_start(&mut case, file.start);
+    StartPlan::new(&case).apply(&mut case);
     let at_least = common.shared_times;
     let mut file = file.clone();
 
-    let needed = needed_warmup(&case, &file).max(at_least.warmup);
+    let needed = needed_warmup(&case).max(at_least.warmup);
     let duration = file.duration.take().unwrap_or_else(|| {
-        let chosen = choose_duration(&case, &file, file.warmup.unwrap_or_default());
+        let incidents = plan::incident_times(&file);
+        let chosen = choose_duration(&case, &incidents, file.warmup.unwrap_or_default());
         Spanned::new(document.span_of("client"), chosen.max(at_least.duration))
     });
     // A longer warm-up would leave too little of the trace. `check_warmup` reports that.
@@ -188,7 +179,7 @@ fn with_times<'f>(
 
 /// Rejects a trace that would be measured while the caches are still filling.
 fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result<(), Diagnostic> {
-    let needed = needed_warmup(case, file);
+    let needed = needed_warmup(case);
     let warmup = case.warmup.since(Time::ZERO);
     if warmup >= needed {
         return Ok(());
@@ -344,7 +335,7 @@ impl<'f> CaseDraft<'f> {
             seed: file.seed,
             rounds: Rounds::fixed(1),
             queues_begin: Time::MIN,
-            starts_cold: false,
+            starts_cold: file.start == StartSpec::Cold,
             warmup: file.warmup_time(),
             duration: file.end_time(),
             locations: self.locations.used().to_vec(),

@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use edgelag_base::{Bytes, Duration, Multiplier, NamespaceIx, Spanned, Time, defaults};
 use edgelag_model::case::{Token, TrialLimits};
+use edgelag_plan::UNLIMITED_DURATION;
 
 use crate::spec::OptionalValue;
 use crate::spec::clients::{ClientSpec, PeakSpec};
@@ -15,10 +16,6 @@ use crate::spec::locations::LocationsSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::network::NetworkSpec;
 use crate::spec::sites::SiteSpec;
-
-/// A century: the duration with which a case is resolved before its own is known.
-pub(crate) const UNLIMITED_DURATION: Duration =
-    Duration::from_nanos(36_500 * 86_400 * 1_000_000_000);
 
 /// An edgelag scenario: a simulated edge key-value store, its clients, and what can go wrong.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -8,7 +8,7 @@ use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::cache::{EvictionSpec, Limit, Tier};
 use edgelag_model::case::{Case, MetricKey};
 use edgelag_model::station::ServerRole;
-use edgelag_scenario::TURNOVERS;
+use edgelag_plan::TURNOVERS;
 
 use super::cycles::{Cycle, EdgeCaches};
 use super::{Expected, Formula};

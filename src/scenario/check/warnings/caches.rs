@@ -9,9 +9,9 @@ use edgelag_model::cache::{Rules, TierSpec};
 use edgelag_model::case::{Case, Namespace, Population, UpperTier};
 use edgelag_model::network::{Leg, MeanDelays};
 use edgelag_model::replication::{ExchangeKind, Route};
+use edgelag_plan::offered_load::{FULL_LOAD, mean_read_seconds, replicas_on_route};
 
 use crate::check::warnings::Warning;
-use crate::offered_load::{FULL_LOAD, mean_read_seconds, replicas_on_route};
 use crate::text::quoted;
 
 /// Warns if reads of a key wait for one another, because a cache coalesces them but cannot store

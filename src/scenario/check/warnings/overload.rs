@@ -4,10 +4,10 @@
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
+use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
 
 use super::Warning;
 use super::situations::{Situation, situations};
-use crate::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
 
 /// Warns of servers and links with an offered load of 1 or more at any time.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {

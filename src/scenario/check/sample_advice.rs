@@ -2,15 +2,13 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::NamespaceIx;
 use edgelag_base::words::quoted;
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Population, SamplingObstacle};
+use edgelag_plan::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
 
-use super::capacities::Capacities;
-use super::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, is_off, work_for_hedges};
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, SourceRange, Value};
+use crate::text::{Diagnostic, Document, Node, SourceRange, Value};
 
 /// A sample is far larger than asked for from this factor on.
 const FAR_LARGER: f64 = 10.0;
@@ -44,6 +42,11 @@ pub(crate) fn refusal(
         .with_help(&obstacle.fix)
         .with_help("or simulate all operations: sample = \"off\"")
         .with_help(SHORTER_OR_SPLIT)
+}
+
+/// Returns true for `sample = "off"`, which a `ScenarioFile` can't tell from a missing key.
+pub(crate) fn is_off(document: &Document) -> bool {
+    document.get("sample").is_some_and(Node::is_off)
 }
 
 /// Adds the reason to the error about a run with too many operations. `case` is its largest.
@@ -143,9 +146,7 @@ fn excess_of(case: &Case) -> Option<Excess> {
 
 /// The obstacle of caches that are so small that few keys can stand for many.
 fn small_caches(case: &Case) -> Option<SamplingObstacle> {
-    let capacities = Capacities::new(case);
-    for (position, namespace) in case.namespaces.iter().enumerate() {
-        let widest = capacities.widest_stratum(NamespaceIx::from_position(position));
+    for (namespace, widest) in case.namespaces.iter().zip(widest_strata(case)) {
         let least_keys = namespace.catalog.count() as f64 / f64::from(widest);
         if least_keys >= SHARE_OF_MANY_KEYS * case.simulated_operations() {
             return Some(SamplingObstacle {

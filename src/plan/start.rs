@@ -15,9 +15,7 @@ use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
-use crate::check::warnings::Warning;
 use crate::offered_load::{FULL_LOAD, estimate_loads};
-use crate::spec::file::StartSpec;
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 const LAG_SETTLING_TIME: Duration = Duration::from_nanos(1_000_000_000);
@@ -44,40 +42,102 @@ const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
 pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_400 * 1_000_000_000);
 
-/// Sets the time at which the clients of each namespace begin, and which values exist then.
-pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
-    case.starts_cold = start == StartSpec::Cold;
-    if case.starts_cold {
-        return;
+/// The state in which a case's trials start.
+#[derive(Debug)]
+pub struct StartPlan {
+    /// Indexed by namespace. Empty for a cold start.
+    namespaces: Vec<NamespaceStart>,
+    /// See [`Case::queues_begin`].
+    queues_begin: Time,
+}
+
+#[derive(Debug)]
+struct NamespaceStart {
+    /// When its clients start, at or before time zero.
+    begins: Time,
+    /// `None` if no write expires.
+    initial_values: Option<InitialValues>,
+    exhausted: ExhaustedLimits,
+}
+
+/// The values that exist in a steady state, if writes expire.
+#[derive(Debug)]
+struct InitialValues {
+    /// The fraction of keys whose last write stored a value that never expires.
+    lasting_fraction: f64,
+    /// The expected number of values that are yet to expire.
+    unexpired: f64,
+}
+
+impl StartPlan {
+    /// Plans the start of a case that has no start plan applied yet.
+    pub fn new(case: &Case) -> StartPlan {
+        let mut plan = StartPlan {
+            namespaces: Vec::new(),
+            queues_begin: Time::MIN,
+        };
+        if case.starts_cold {
+            return plan;
+        }
+
+        plan.namespaces = case
+            .namespace_indices()
+            .map(|index| NamespaceStart::new(case, index))
+            .collect();
+        // Each pass carries the earliest start one namespace further along a chain.
+        while begin_with_partners(case, &mut plan.namespaces) {}
+
+        // Empty caches would flood the servers, whose backlog can outlast the settling time or
+        // start a retry storm. Closed loops can't flood them, but would race ahead without queues.
+        if case.has_queues() && case.closed_loop_clients().next().is_none() {
+            let filled = case
+                .namespace_indices()
+                .filter(|&index| {
+                    case.namespaces[index].has_caches() && can_start_early(case, index)
+                })
+                .map(|index| plan.namespaces[index].begins + cache_settling_time(case, index));
+            plan.queues_begin = filled.max().unwrap_or(Time::MIN).min(Time::ZERO);
+        }
+        plan
     }
 
-    for index in case.namespace_indices() {
-        if can_start_early(case, index) {
-            case.namespaces[index].begins = Time::ZERO.earlier_by(settling_time(case, index));
-            expire_initial_values(case, index);
-            exhaust_quota(case, index);
+    /// Stores the plan in the case that it was made for.
+    pub fn apply(self, case: &mut Case) {
+        case.queues_begin = self.queues_begin;
+        for (namespace, start) in case.namespaces.iter_mut().zip(self.namespaces) {
+            namespace.begins = start.begins;
+            namespace.exhausted = start.exhausted;
+            if let Some(values) = start.initial_values {
+                namespace
+                    .catalog
+                    .keep_existing(values.lasting_fraction, values.unexpired);
+            }
         }
     }
+}
 
-    // Each round carries the earliest begin one namespace further along a chain.
-    while begin_with_partners(case) {}
-
-    // Empty caches would flood the servers, whose backlog can outlast the settling time or start a
-    // retry storm. Closed loops cannot flood them, but would race ahead without queues.
-    if case.has_queues() && case.closed_loop_clients().next().is_none() {
-        let cached = case
-            .namespace_indices()
-            .filter(|&it| case.namespaces[it].has_caches() && can_start_early(case, it));
-        let filled = cached.map(|it| case.namespaces[it].begins + cache_settling_time(case, it));
-        case.queues_begin = filled.max().unwrap_or(Time::MIN).min(Time::ZERO);
+impl NamespaceStart {
+    fn new(case: &Case, index: NamespaceIx) -> NamespaceStart {
+        if !can_start_early(case, index) {
+            return NamespaceStart {
+                begins: Time::ZERO,
+                initial_values: None,
+                exhausted: ExhaustedLimits::default(),
+            };
+        }
+        NamespaceStart {
+            begins: Time::ZERO.earlier_by(settling_time(case, index)),
+            initial_values: initial_values(case, index),
+            exhausted: exhausted_limits(case, index),
+        }
     }
 }
 
 /// In the steady state, the value of a key is that of its last write. If that write expires, it
 /// either happened during the settling time or is gone, so the key needs no initial value.
-fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
+fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
     if case.writers(index).all(|it| it.expires.is_none()) {
-        return;
+        return None;
     }
 
     let all: f64 = case.writers(index).map(Population::writes_per_second).sum();
@@ -88,13 +148,15 @@ fn expire_initial_values(case: &mut Case, index: NamespaceIx) {
         .map(|it| it.per_second * (it.mix.share(OpKind::Write) + it.mix.share(OpKind::Update)))
         .sum();
 
-    let share = if all > 0.0 {
+    let lasting_fraction = if all > 0.0 {
         (lasting / all).min(1.0)
     } else {
         0.0
     };
-    let live = unexpired_values(case, index);
-    case.namespaces[index].catalog.keep_existing(share, live);
+    Some(InitialValues {
+        lasting_fraction,
+        unexpired: unexpired_values(case, index),
+    })
 }
 
 /// The expected number of keys that have had an expiring write within its expiry.
@@ -121,7 +183,7 @@ fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
 }
 
 /// Lets namespaces begin as early as others need them. Returns whether any begin has moved.
-fn begin_with_partners(case: &mut Case) -> bool {
+fn begin_with_partners(case: &Case, starts: &mut [NamespaceStart]) -> bool {
     // Pairs of a namespace and another one that must have begun by then.
     let mut needs = Vec::new();
     for fed in case.namespace_indices() {
@@ -138,9 +200,9 @@ fn begin_with_partners(case: &mut Case) -> bool {
 
     let mut has_moved = false;
     for (namespace, needed) in needs {
-        let begins = case.namespaces[namespace].begins;
-        if begins < case.namespaces[needed].begins {
-            case.namespaces[needed].begins = begins;
+        let begins = starts[namespace].begins;
+        if begins < starts[needed].begins {
+            starts[needed].begins = begins;
             has_moved = true;
         }
     }
@@ -359,13 +421,13 @@ impl QuotaLoad {
     }
 }
 
-fn exhaust_quota(case: &mut Case, index: NamespaceIx) {
+fn exhausted_limits(case: &Case, index: NamespaceIx) -> ExhaustedLimits {
     let mut loads = quota_loads(case, index);
     loads.retain(QuotaLoad::starts_empty);
-    case.namespaces[index].exhausted = ExhaustedLimits {
+    ExhaustedLimits {
         of_partitions: loads.iter().filter_map(|it| it.shared).collect(),
         of_keys: loads.iter().any(|it| it.shared.is_none()),
-    };
+    }
 }
 
 /// The time that queues get after the caches have filled. The load behind caches has only a lower
@@ -662,25 +724,4 @@ fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> 
         .filter(|stream| stream.location == location && stream.peak.is_none())
         .map(Stream::gets_per_second)
         .sum()
-}
-
-/// Warns of faults that start before the measurement, and so have no baseline.
-pub(crate) fn fault_warnings(case: &Case) -> Vec<Warning> {
-    let mut warnings = Vec::new();
-    for fault in &case.faults {
-        if let Schedule::At { from, .. } = fault.schedule
-            && from < case.warmup
-        {
-            let text = format!(
-                "fault `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
-                 measured, and there is no baseline before it",
-                fault.name,
-                from.as_secs_f64(),
-                case.warmup.as_secs_f64()
-            );
-            let subject = format!("begin of {}", fault.name);
-            warnings.push(Warning { subject, text });
-        }
-    }
-    warnings
 }

@@ -6,7 +6,6 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
 
 use super::margin::{aftermath, margin, writes_in_flight};
-use crate::spec::file::StartSpec;
 
 /// After an incident, at least this many margins are simulated in full. Caches that were refilled
 /// together need some lifetimes to fall out of step.
@@ -41,9 +40,9 @@ pub(super) struct Schedule {
 }
 
 impl Calendar {
-    pub(super) fn new(case: &Case, start: StartSpec) -> Calendar {
+    pub(super) fn new(case: &Case) -> Calendar {
         let margin = margin(case);
-        let eventful = eventful_times(case, start, margin);
+        let eventful = eventful_times(case, margin);
         let start_of = |slice| start_of_slice(case.duration, slice);
 
         let follows_day = case
@@ -179,7 +178,7 @@ fn start_of_slice(duration: Time, slice: usize) -> Time {
 
 /// The times that no window can stand for: the warm-up, a cold start, and incidents until things
 /// have recovered.
-fn eventful_times(case: &Case, start: StartSpec, margin: Duration) -> Vec<Range<Time>> {
+fn eventful_times(case: &Case, margin: Duration) -> Vec<Range<Time>> {
     let always = Time::ZERO..case.duration;
     if !case.may_sample_time() {
         return vec![always];
@@ -188,7 +187,7 @@ fn eventful_times(case: &Case, start: StartSpec, margin: Duration) -> Vec<Range<
     let recovery = Duration::from_nanos(margin.as_nanos().saturating_mul(MARGINS_TO_RECOVER));
     let mut eventful = writes_in_flight(case);
     eventful.push(Time::ZERO..case.warmup);
-    if start == StartSpec::Cold {
+    if case.starts_cold {
         eventful.push(Time::ZERO..Time::ZERO + recovery);
     }
 

@@ -5,7 +5,6 @@
 //! variance. So time gets as much as the coarsest sample of keys can afford with half of the
 //! operations, and further keys use up the rest.
 
-pub(crate) mod advice;
 mod capacities;
 mod demand;
 mod margin;
@@ -18,17 +17,15 @@ use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Sample};
 use edgelag_model::hedge_delay::HedgeAfter;
 
-use crate::spec::file::StartSpec;
-use crate::text::{Document, Node};
 use capacities::Capacities;
 use demand::{Demands, Group};
 use periods::{Calendar, Schedule};
 use strata::Allocation;
 
 /// By default, trials with more operations are sampled. This many take some seconds.
-pub(crate) const SAMPLED_ABOVE: f64 = 1e7;
+pub const SAMPLED_ABOVE: f64 = 1e7;
 /// The default work of a sampled trial. Five such trials give shares within about one point.
-pub(crate) const DEFAULT_OPERATIONS: f64 = 1e6;
+pub const DEFAULT_OPERATIONS: f64 = 1e6;
 /// The work of a sampled trial whose duration edgelag has chosen, if it is sampled early.
 pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
@@ -40,16 +37,11 @@ const FEW_WRITES: f64 = 10.0;
 /// those are 1% of the reads.
 const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
 
-/// Whether the scenario has `sample = "off"`. In a `ScenarioFile`, that looks like a missing key.
-pub(crate) fn is_off(document: &Document) -> bool {
-    document.get("sample").is_some_and(Node::is_off)
-}
-
 /// The sample with which a trial does the work of about `operations`, or the smallest true one if
 /// that is larger. `None` if it would save less than half of the work.
 ///
 /// The case must have no obstacle to sampling.
-pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sample> {
+pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
     let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
         return None;
@@ -60,7 +52,7 @@ pub(crate) fn plan(case: &Case, start: StartSpec, operations: f64) -> Option<Sam
         operations,
         demands: Demands::new(case),
         capacities: Capacities::new(case),
-        calendar: Calendar::new(case, start),
+        calendar: Calendar::new(case),
     };
 
     let plain = planner.sample(planner.longest_affordable_windows())?;
@@ -219,7 +211,7 @@ fn work_without_sample(case: &Case) -> f64 {
 
 /// The operations that clients and coordinators need if they measure latencies to know when to
 /// hedge.
-fn work_for_hedges(case: &Case) -> f64 {
+pub fn work_for_hedges(case: &Case) -> f64 {
     let mut hedgers = 0;
     for clients in &case.populations {
         let after = clients.hedge.map(|hedge| hedge.after);
@@ -233,6 +225,14 @@ fn work_for_hedges(case: &Case) -> f64 {
         }
     }
     OPERATIONS_OF_A_HEDGER * hedgers as f64
+}
+
+/// Returns, for each namespace, the most keys that one sampled key can represent in its caches.
+pub fn widest_strata(case: &Case) -> Vec<u32> {
+    let capacities = Capacities::new(case);
+    case.namespace_indices()
+        .map(|index| capacities.widest_stratum(index))
+        .collect()
 }
 
 fn shorter(window: Duration) -> Duration {

@@ -11,7 +11,7 @@ use edgelag_model::workload::{ArrivalProcess, OpKind, Popularity};
 
 /// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
 /// errors.
-pub(crate) const FULL_LOAD: f64 = 1.0 - 1e-9;
+pub const FULL_LOAD: f64 = 1.0 - 1e-9;
 
 /// How many reads are sampled to estimate which replicas a policy asks.
 const REPLICA_DRAWS: u32 = 64;
@@ -21,33 +21,33 @@ const KEY_DRAWS: u32 = 256;
 
 /// The load that clients put on a station, per second.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct OfferedLoad {
+pub struct OfferedLoad {
     /// Seconds of work for writes, and for reads if there is no cache.
-    pub(crate) uncached: f64,
+    pub uncached: f64,
     /// Seconds of work at the replicas for the misses of caches; a lower bound.
-    pub(crate) misses: f64,
+    pub misses: f64,
     /// Seconds of work for reads, if caches serve all of them.
-    pub(crate) hits: f64,
+    pub hits: f64,
 }
 
 impl OfferedLoad {
     /// A lower bound of the seconds of work. The work for misses and that for hits are not added,
     /// because the latter assumes that no read misses.
-    pub(crate) fn least_work(self) -> f64 {
+    pub fn least_work(self) -> f64 {
         self.uncached + self.misses.max(self.hits)
     }
 }
 
 /// The load that clients put on all stations and links.
-pub(crate) struct OfferedLoads {
+pub struct OfferedLoads {
     /// By station.
-    pub(crate) stations: Vec<OfferedLoad>,
+    pub stations: Vec<OfferedLoad>,
     /// By location: the bits per second that it sends to clients.
-    pub(crate) bits: Vec<f64>,
+    pub bits: Vec<f64>,
 }
 
 /// Estimates the mean load of each station and link.
-pub(crate) fn estimate_loads(case: &Case) -> OfferedLoads {
+pub fn estimate_loads(case: &Case) -> OfferedLoads {
     let mut loads = OfferedLoads {
         stations: vec![OfferedLoad::default(); case.stations.len()],
         bits: vec![0.0; case.locations.len()],
@@ -159,7 +159,7 @@ fn mean_service(
 }
 
 /// The mean service time of a read at a replica; `None` if it takes no time.
-pub(crate) fn mean_read_seconds(case: &Case, namespace: &Namespace, at: LocationIx) -> Option<f64> {
+pub fn mean_read_seconds(case: &Case, namespace: &Namespace, at: LocationIx) -> Option<f64> {
     case.stations[namespace.read_station(at)?].mean_service[ServiceKind::ReplicaRead as usize]
 }
 
@@ -194,7 +194,7 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
 
 /// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key
 /// with r reads per second, it is 1 / (1 + r × TTL).
-pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Duration) -> f64 {
+pub fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Duration) -> f64 {
     // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
     let ttl = ttl.as_secs_f64();
     let mut rng = RngStream::for_trial(0, 0).rng();
@@ -208,10 +208,10 @@ pub(crate) fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Durati
 }
 
 /// A replica that serves reads.
-pub(crate) struct AskedReplica {
-    pub(crate) at: LocationIx,
+pub struct AskedReplica {
+    pub at: LocationIx,
     /// The mean number of requests that it receives for each read.
-    pub(crate) requests_per_read: f64,
+    pub requests_per_read: f64,
 }
 
 /// The replicas that serve the reads from a location.
@@ -233,7 +233,7 @@ fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<AskedRepli
 }
 
 /// The replicas that serve the reads on one route.
-pub(crate) fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<AskedReplica> {
+pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<AskedReplica> {
     if route.serving_replica().is_some() {
         return vec![AskedReplica {
             at: route.coordinator(),

@@ -1,19 +1,15 @@
-//! Chooses the warm-up, the duration and the number of trials that a scenario leaves out.
+//! Chooses the warm-up and the duration that a scenario leaves out.
 //!
 //! A trial is as short as the scenario's time scales allow, and precision comes from more trials.
 //! So no work is wasted when a run continues, and all choices are made before anything is
 //! simulated.
 
-use edgelag_base::dist::Dist;
-use edgelag_base::{Duration, Spanned, Time};
-use edgelag_model::case::{Case, Population, Rounds};
+use edgelag_base::{Duration, Time};
+use edgelag_model::case::{Case, Population};
 use edgelag_model::faults::Schedule;
-use edgelag_model::workload::ArrivalsSpec;
 
 use crate::sampling::SAMPLED_ABOVE;
 use crate::sampling::queues::queues_look_known;
-use crate::spec::OptionalValue;
-use crate::spec::file::{ScenarioFile, StartSpec, UNLIMITED_DURATION};
 use crate::start::{MAX_SETTLING_TIME, backlog_factor, time_scale, warmup_of_traces};
 
 /// A trial with fewer operations would spend most of its time on being set up and saved.
@@ -30,18 +26,8 @@ const MIN_CYCLES: f64 = 100.0;
 /// Waiting for those events makes a trial at most this large, unless it is sampled.
 pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 
-/// The events that a case may take at `effort = 1`: about 20 CPU seconds.
-const BUDGET: f64 = 1.5e8;
-
-/// The first round of a case may take at most this many budgets.
-const MAX_OVERDRAFT: f64 = 10.0;
-
-/// The part of the budget that the first round takes, so that easy questions finish soon.
-const FIRST_SHARE: f64 = 1.0 / 32.0;
-
-/// The limits of the number of trials in the first round.
-const MIN_FIRST_TRIALS: f64 = 4.0;
-const MAX_FIRST_TRIALS: f64 = 10.0;
+/// A century, which stands in for a case's duration until [`choose_duration`] has picked one.
+pub const UNLIMITED_DURATION: Duration = Duration::from_nanos(36_500 * 86_400 * 1_000_000_000);
 
 const MINUTE: f64 = 60.0;
 const HOUR: f64 = 3_600.0;
@@ -49,13 +35,13 @@ const DAY: f64 = 86_400.0;
 
 /// The time axis of a trial.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Times {
-    pub(crate) warmup: Duration,
-    pub(crate) duration: Duration,
+pub struct Times {
+    pub warmup: Duration,
+    pub duration: Duration,
 }
 
 impl Times {
-    pub(crate) fn from_case(case: &Case) -> Times {
+    pub fn from_case(case: &Case) -> Times {
         Times {
             warmup: case.warmup.since(Time::ZERO),
             duration: case.duration.since(Time::ZERO),
@@ -63,7 +49,8 @@ impl Times {
     }
 
     /// Times that are long enough for both.
-    pub(crate) fn max(self, other: Times) -> Times {
+    #[must_use]
+    pub fn max(self, other: Times) -> Times {
         Times {
             warmup: self.warmup.max(other.warmup),
             duration: self.duration.max(other.duration),
@@ -73,21 +60,31 @@ impl Times {
 
 /// Whether it matters when something happens in a trial. Such cases get more trials instead of
 /// longer ones, and can only be compared over the same time.
-pub(crate) fn has_timeline(case: &Case) -> bool {
+pub fn has_timeline(case: &Case) -> bool {
     let has_trace = case.populations.iter().any(|it| it.trace.is_some());
     has_trace || case.has_daily_curve() || case.has_incidents()
 }
 
 /// The warm-up that a case needs. Only traces need any; other clients start before time zero.
-pub(crate) fn needed_warmup(case: &Case, file: &ScenarioFile) -> Duration {
-    match file.start {
-        StartSpec::Stationary => warmup_of_traces(case),
-        StartSpec::Cold => Duration::ZERO,
+pub fn needed_warmup(case: &Case) -> Duration {
+    if case.starts_cold {
+        Duration::ZERO
+    } else {
+        warmup_of_traces(case)
     }
 }
 
-/// Chooses the duration. `case` was resolved from `file` with [`UNLIMITED_DURATION`].
-pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Duration) -> Duration {
+/// The timing of a fault or a peak, as far as the user gave it.
+#[derive(Clone, Copy, Debug)]
+pub struct IncidentTimes {
+    /// `None` leaves the start to edgelag. Without a length too, the incident is always active.
+    pub start: Option<Duration>,
+    /// `None` if it never ends.
+    pub length: Option<Duration>,
+}
+
+/// Chooses the trial length for a case that was resolved with [`UNLIMITED_DURATION`].
+pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duration) -> Duration {
     let scale = time_scale(case).as_secs_f64();
     let warmup = warmup.as_secs_f64();
 
@@ -96,7 +93,7 @@ pub(crate) fn choose_duration(case: &Case, file: &ScenarioFile, warmup: Duration
         return from_seconds(last_row.as_secs_f64().floor() + 1.0);
     }
 
-    let mut end = end_of_incidents(case, file, warmup, scale);
+    let mut end = end_of_incidents(case, incidents, warmup, scale);
     if case.has_daily_curve() {
         end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
     } else if end == 0.0 {
@@ -161,7 +158,7 @@ pub(crate) fn is_sampled_early(case: &Case) -> bool {
 }
 
 /// The second by which all incidents and the recovery from them are over; 0 without incidents.
-fn end_of_incidents(case: &Case, file: &ScenarioFile, warmup: f64, scale: f64) -> f64 {
+fn end_of_incidents(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f64) -> f64 {
     /// The least time to watch the system before and after an incident, in seconds.
     const MIN_CALM: f64 = 30.0;
     /// A recovery is followed for at most this many times the length of its incident.
@@ -177,35 +174,19 @@ fn end_of_incidents(case: &Case, file: &ScenarioFile, warmup: f64, scale: f64) -
     let backlog = of_peaks.max(of_faults);
 
     let mut end: f64 = 0.0;
-    let mut add = |start: Option<Duration>, length: Option<Duration>| {
+    for &IncidentTimes { start, length } in incidents {
         let start = start.map(Duration::as_secs_f64);
         let Some(length) = length.map(Duration::as_secs_f64) else {
             // It lasts until the end of the trial, or it is the steady state.
             let lasting = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_CALM));
             end = end.max(start.map_or(0.0, lasting));
-            return;
+            continue;
         };
 
         let calm = MIN_CALM.max(length / 2.0) + scale.min(MAX_RECOVERY * length);
         let calm = calm + backlog * length;
         let start = start.unwrap_or(warmup + calm);
         end = end.max(warmup.max(start + length) + calm);
-    };
-
-    for fault in file.fault.values().filter(|fault| fault.rate.is_none()) {
-        let length = fault.lasting.value().map(Dist::median);
-        add(fault.start.value().copied(), length);
-    }
-    for peak in file.peak.values() {
-        add(peak.start, Some(peak.lasting));
-    }
-    for clients in file.client.values() {
-        for crowd in clients.flash.values().map(Spanned::get_ref) {
-            add(crowd.start, Some(crowd.lasting));
-        }
-        if let Some(ArrivalsSpec::Bursts(bursts)) = clients.arrivals.value() {
-            add(bursts.at.last().copied(), Some(bursts.lasting));
-        }
     }
     end
 }
@@ -224,22 +205,4 @@ fn round_up(seconds: f64) -> f64 {
 
 fn from_seconds(seconds: f64) -> Duration {
     Duration::from_nanos_f64(1e9 * seconds).min(UNLIMITED_DURATION)
-}
-
-/// The least whole `effort` with which a case gets its first round, if it has less.
-pub(crate) fn missing_effort(case: &Case) -> Option<f64> {
-    let needed = f64::from(case.rounds.first()) * case.events() / (MAX_OVERDRAFT * BUDGET);
-    (needed > case.rounds.effort()?.max(1.0)).then(|| needed.ceil())
-}
-
-/// The rounds of a case whose trials are complete, including their sample.
-pub(crate) fn choose_rounds(case: &Case, file: &ScenarioFile) -> Rounds {
-    if let Some(&trials) = file.trials.value() {
-        return Rounds::fixed(trials);
-    }
-
-    let affordable = BUDGET / case.events();
-    let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
-    let effort = file.effort.value().copied().unwrap_or(1.0);
-    Rounds::growing(first as u32, affordable, effort)
 }

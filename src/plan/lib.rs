@@ -1,0 +1,24 @@
+//! Plans a case's trials from its configuration alone, before anything is simulated.
+//!
+//! Planning takes three steps, each of which builds on the one before:
+//!
+//! 1. [`choose_duration`] picks the trial length, unless the user did.
+//! 2. [`StartPlan`] says how early traffic must start to be in a steady state by time zero.
+//! 3. [`RunPlan`] says which part of the traffic to simulate, and how many trials fit the budget.
+//!
+//! The estimates here are an analytic model of the simulator, so a mistake produces plausible but
+//! wrong numbers. `benches/audit/` checks the results against closed forms.
+
+pub mod offered_load;
+mod run;
+mod sampling;
+mod sizing;
+mod start;
+mod work;
+
+pub use run::{Refusal, RunOptions, RunPlan, Sampling};
+pub use sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
+pub use sizing::{
+    IncidentTimes, Times, UNLIMITED_DURATION, choose_duration, has_timeline, needed_warmup,
+};
+pub use start::{StartPlan, TURNOVERS};

@@ -1,0 +1,140 @@
+//! Fits a case into its budget by choosing a sample and the rounds of trials.
+
+use std::sync::Arc;
+
+use edgelag_model::case::{Case, Rounds, Sample, SamplingObstacle};
+
+use crate::sampling::queues::queues_look_known;
+use crate::sampling::{self, DEFAULT_OPERATIONS, SAMPLED_ABOVE, SAMPLED_OPERATIONS};
+use crate::sizing::{MAX_OPERATIONS, is_sampled_early};
+use crate::work::estimate_events;
+
+/// The events that a case may take at `effort = 1`: about 20 CPU seconds.
+const BUDGET: f64 = 1.5e8;
+
+/// The first round of a case may take at most this many budgets.
+const MAX_OVERDRAFT: f64 = 10.0;
+
+/// The part of the budget that the first round takes, so that easy questions finish soon.
+const FIRST_SHARE: f64 = 1.0 / 32.0;
+
+/// The limits of the number of trials in the first round.
+const MIN_FIRST_TRIALS: f64 = 4.0;
+const MAX_FIRST_TRIALS: f64 = 10.0;
+
+/// What the user has decided about the size of a run.
+#[derive(Clone, Copy, Debug)]
+pub struct RunOptions {
+    pub sampling: Sampling,
+    /// A fixed number of trials, which overrides the budget.
+    pub trials: Option<u32>,
+    /// A positive factor on the default budget.
+    pub effort: f64,
+    /// Whether edgelag chose the trial length.
+    pub is_self_sized: bool,
+}
+
+/// Whether trials simulate only part of the traffic.
+#[derive(Clone, Copy, Debug)]
+pub enum Sampling {
+    /// Only if the case is large, and allows it.
+    Automatic,
+    Off,
+    /// Down to about this many operations per trial.
+    Operations(u64),
+}
+
+/// Why a case can't run with the given options.
+#[derive(Debug)]
+pub enum Refusal {
+    /// The options ask for a sample, but its results would be wrong.
+    CannotSample(SamplingObstacle),
+    /// Even the first round is far over budget.
+    OverBudget { needed_effort: f64 },
+}
+
+/// What a case's trials simulate, and how many of them may run.
+#[derive(Debug)]
+pub struct RunPlan {
+    sample: Option<Arc<Sample>>,
+    rounds: Rounds,
+}
+
+impl RunPlan {
+    /// Plans the run of a valid case whose [`StartPlan`](crate::StartPlan) has been applied.
+    ///
+    /// # Errors
+    /// Returns a [`Refusal`] if no plan satisfies the options.
+    pub fn new(case: &Case, options: RunOptions) -> Result<RunPlan, Refusal> {
+        let size = sample_size(case, options)?;
+        let sample = size
+            .and_then(|operations| sampling::plan(case, operations))
+            .map(Arc::new);
+        if let Some(trials) = options.trials {
+            return Ok(RunPlan {
+                sample,
+                rounds: Rounds::fixed(trials),
+            });
+        }
+
+        let events = estimate_events(case, sample.as_deref());
+        let affordable = BUDGET / events;
+        let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS) as u32;
+
+        let effort = f64::from(first) * events / (MAX_OVERDRAFT * BUDGET);
+        if options.is_self_sized && effort > options.effort.max(1.0) {
+            return Err(Refusal::OverBudget {
+                needed_effort: effort.ceil(),
+            });
+        }
+        Ok(RunPlan {
+            sample,
+            rounds: Rounds::growing(first, affordable, options.effort),
+        })
+    }
+
+    /// Stores the plan in the case that it was made for.
+    pub fn apply(self, case: &mut Case) {
+        case.sample = self.sample;
+        case.rounds = self.rounds;
+    }
+}
+
+/// Returns the operations per sampled trial, or `None` to simulate all traffic.
+fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal> {
+    match options.sampling {
+        Sampling::Off => Ok(None),
+        Sampling::Operations(operations) => match case.sampling_obstacle() {
+            Some(obstacle) => Err(Refusal::CannotSample(obstacle)),
+            None => Ok(Some(operations as f64)),
+        },
+        Sampling::Automatic => {
+            let (sampled_above, operations) = if options.is_self_sized && is_sampled_early(case) {
+                (MAX_OPERATIONS, SAMPLED_OPERATIONS)
+            } else {
+                (largest_full_trial(case, options), DEFAULT_OPERATIONS)
+            };
+            let is_large = case.operations() > sampled_above;
+            Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))
+        }
+    }
+}
+
+/// The operations above which a case is sampled, although simulating all keys would tell more.
+fn largest_full_trial(case: &Case, options: RunOptions) -> f64 {
+    /// The first round of such trials takes about one budget.
+    const WITHIN_BUDGET: f64 = 5e6;
+    /// This many are worth the wait if a sample would leave most metrics inconclusive.
+    const LAST_RESORT: f64 = 2e7;
+
+    if case.resources().is_empty() {
+        return SAMPLED_ABOVE;
+    }
+
+    let effort = options.effort.max(1.0);
+    match (queues_look_known(case), options.is_self_sized) {
+        (true, true) => effort * WITHIN_BUDGET,
+        (true, false) => effort * SAMPLED_ABOVE,
+        (false, _) => effort * LAST_RESORT,
+    }
+}

@@ -1,0 +1,75 @@
+//! Estimates the CPU cost of one trial.
+
+use edgelag_model::cache::Tier;
+use edgelag_model::case::{Case, Population, Sample};
+
+/// The approximate work of one trial, in events. It follows from the scenario alone, so a
+/// budget in this unit gives the same results on any machine.
+///
+/// The weights were fitted to CPU times; an event takes about 0.1 µs.
+pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
+    /// Setting up, saving and analyzing the counts of one namespace at one location.
+    const PER_TALLY: f64 = 4_000.0;
+    /// A message with the work that it causes.
+    const PER_MESSAGE: f64 = 4.0;
+
+    let mut operations = 0.0;
+    let mut messages = 0.0;
+    for clients in &case.populations {
+        let namespace = &case.namespaces[clients.namespace];
+        let replicas = f64::from(namespace.placement.count());
+        let writes = clients.writes_per_second();
+
+        operations += clients.operations_per_second();
+        messages += writes * (2.0 * replicas + namespace.visibility.readers.len() as f64);
+    }
+
+    // Most reads of a full trial take a shortcut, unless they need events in time order.
+    let per_read = if sample.is_some() || case.needs_time_order() {
+        2.0 * PER_MESSAGE
+    } else {
+        2.0
+    };
+    let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
+    // A sample with queues may need a second pass.
+    let passes = if sample.is_some() && case.has_queues() {
+        2.0
+    } else {
+        1.0
+    };
+
+    let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
+    let tallies = (case.locations.len() + 1) * case.namespaces.len();
+    let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
+    passes * per_operation * (simulated + of_closed_loops)
+        + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
+        + PER_TALLY * tallies as f64
+}
+
+/// An upper estimate of the fetches that `refresh_every` causes in a trial of `simulated`
+/// operations.
+fn simulated_polls(case: &Case, simulated: f64) -> f64 {
+    let mut polls = 0.0;
+    for index in case.namespace_indices() {
+        let namespace = &case.namespaces[index];
+        let seconds = case.duration.since(namespace.begins).as_secs_f64();
+        let rates = case.clients(index).map(Population::operations_per_second);
+        let operations = seconds * rates.sum::<f64>();
+
+        for tier in Tier::ALL {
+            let Some(rules) = namespace.tier(tier) else {
+                continue;
+            };
+            let Some(interval) = rules.refresh_every else {
+                continue;
+            };
+
+            let caches = namespace.visibility.readers.len() as f64 * f64::from(rules.sub_caches);
+            let limit = namespace.own_limited_caches(tier);
+            let keys = namespace.catalog.count() as f64;
+            let entries = caches * limit.map_or(keys, |limit| limit.entries.min(keys));
+            polls += entries.min(operations) * seconds / interval.as_secs_f64();
+        }
+    }
+    polls * simulated / case.operations().max(1.0)
+}

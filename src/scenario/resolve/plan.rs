@@ -1,0 +1,86 @@
+//! Translates a scenario file into the planner's options, and its refusals into diagnostics.
+
+use edgelag_base::Spanned;
+use edgelag_base::dist::Dist;
+use edgelag_model::case::Case;
+use edgelag_model::workload::ArrivalsSpec;
+use edgelag_plan::{IncidentTimes, Refusal, RunOptions, RunPlan, Sampling};
+
+use crate::check::sample_advice::{is_off, refusal};
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, Document};
+
+/// With fewer operations, the margins and the hottest keys alone would exceed the sample.
+const MIN_OPERATIONS: u64 = 1_000;
+
+/// Plans the run of a valid case. `is_self_sized` says whether edgelag chose the duration.
+pub(super) fn plan_run(
+    case: &Case,
+    file: &ScenarioFile,
+    document: &Document,
+    is_self_sized: bool,
+) -> Result<RunPlan, Diagnostic> {
+    let options = RunOptions {
+        sampling: sampling(file, document)?,
+        trials: file.trials.value().copied(),
+        effort: file.effort.value().copied().unwrap_or(1.0),
+        is_self_sized,
+    };
+
+    let traffic = document.span_of("client");
+    RunPlan::new(case, options).map_err(|reason| match reason {
+        Refusal::CannotSample(obstacle) => refusal(
+            &obstacle,
+            file.sample.as_ref().map_or(traffic, Spanned::span),
+            document,
+        ),
+        Refusal::OverBudget { needed_effort } => Diagnostic::new_with_help(
+            "this traffic takes too long to simulate to a steady state",
+            traffic,
+            format!("allow more time with --effort {needed_effort}"),
+        ),
+    })
+}
+
+fn sampling(file: &ScenarioFile, document: &Document) -> Result<Sampling, Diagnostic> {
+    let wanted = match &file.sample {
+        Some(wanted) => wanted,
+        None if is_off(document) => return Ok(Sampling::Off),
+        None => return Ok(Sampling::Automatic),
+    };
+
+    let operations = *wanted.get_ref();
+    if operations < MIN_OPERATIONS {
+        return Err(Diagnostic::new_with_help(
+            format!("`sample` is {operations}; it must be at least {MIN_OPERATIONS}"),
+            wanted.span(),
+            "it is the number of operations that a trial simulates; \"off\" simulates all",
+        ));
+    }
+
+    Ok(Sampling::Operations(operations))
+}
+
+/// Lists the peaks and the faults, except random ones. Of a series of bursts, only the last counts.
+pub(super) fn incident_times(file: &ScenarioFile) -> Vec<IncidentTimes> {
+    let mut incidents = Vec::new();
+    let mut add = |start, length| incidents.push(IncidentTimes { start, length });
+
+    for fault in file.fault.values().filter(|fault| fault.rate.is_none()) {
+        let length = fault.lasting.value().map(Dist::median);
+        add(fault.start.value().copied(), length);
+    }
+    for peak in file.peak.values() {
+        add(peak.start, Some(peak.lasting));
+    }
+    for clients in file.client.values() {
+        for crowd in clients.flash.values().map(Spanned::get_ref) {
+            add(crowd.start, Some(crowd.lasting));
+        }
+        if let Some(ArrivalsSpec::Bursts(bursts)) = clients.arrivals.value() {
+            add(bursts.at.last().copied(), Some(bursts.lasting));
+        }
+    }
+    incidents
+}
