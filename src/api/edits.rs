@@ -91,7 +91,7 @@ impl Edits {
 
     /// The same changes for a step of a search.
     #[must_use]
-    pub fn with_search_values(&self, values: &[SearchValue]) -> Edits {
+    pub(crate) fn with_search_values(&self, values: &[SearchValue]) -> Edits {
         Edits {
             search_values: values.to_vec(),
             ..self.clone()

@@ -6,13 +6,13 @@ use std::sync::{Mutex, PoisonError};
 
 use edgelag_base::SourceFile;
 use edgelag_report::{InputContent, ScenarioInput};
-use edgelag_scenario::{Files, Scenario, SearchValue, is_scenario_file, load_with_policies};
+use edgelag_scenario::{Files, Scenario, is_scenario_file, load_with_policies};
 use edgelag_sim::Execution;
 
 use crate::edits::Edits;
 use crate::error::Error;
 use crate::options::Options;
-use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline, choose_placements, solve};
+use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline};
 use crate::results::Results;
 
 /// Runs the scenario in `text`, as `edgelag run` does.
@@ -25,30 +25,22 @@ use crate::results::Results;
 /// The scenario is invalid, a trial exceeds its limits, or the run stops before its first trial
 /// ends.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
-    let Loaded {
-        mut scenario,
-        inputs,
-    } = load(text, options)?;
+    let Loaded { scenario, inputs } = load(text, options)?;
 
     let threads = options.thread_count();
     let progress = Progress::new(options, &scenario);
     let on_progress = |fraction| progress.add(fraction);
     let reload =
         |edits: &Edits| load_scenario(text, options, edits, &|name| options.file_named(name));
-    if let Some(edits) =
-        choose_placements(&scenario, &options.edits, reload, threads, &on_progress)?
-    {
-        scenario = reload(&edits)?;
-    }
 
     let start = Pipeline::new(&scenario, Execution::Direct, threads)?;
     let trials = MemoryTrials::default();
-    let load_step = |values: &[SearchValue]| reload(&options.edits.with_search_values(values));
-    let assess = |step: &Scenario| {
-        let mut store = MemoryStore::new(step, &trials, threads, &on_progress);
-        Ok(start.for_step(step).assess(&mut store)?)
+    let assess = |step: &Pipeline, _: &Edits| {
+        let mut store = MemoryStore::new(step.scenario(), &trials, threads, &on_progress);
+        Ok(step.assess(&mut store)?)
     };
-    let solved = solve(&scenario, load_step, assess)?;
+    let outcome = start.search(&options.edits, reload, assess)?;
+    let solved = outcome.map(|outcome| outcome.scenario);
 
     let pipeline = start.for_step(solved.as_ref().unwrap_or(&scenario));
     let mut store = MemoryStore::new(pipeline.scenario(), &trials, threads, &on_progress);

@@ -28,7 +28,7 @@ impl<'a> Inquiry<'a> {
         name: &'a str,
         query: &'a WhyQuery,
     ) -> Result<Inquiry<'a>, WhyError> {
-        if scenario.placements.as_ref().is_some_and(|it| it.tried == 0) {
+        if scenario.open_placements().is_some() {
             return Err(WhyError::OpenPlacement);
         }
         Ok(Inquiry {

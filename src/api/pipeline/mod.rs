@@ -15,7 +15,6 @@
 
 mod allotment;
 mod findings;
-mod placement;
 mod search;
 mod store;
 
@@ -30,8 +29,7 @@ use crate::error::Error;
 
 pub use allotment::Allotment;
 pub use findings::{Detail, Findings};
-pub use placement::choose_placements;
-pub use search::solve;
+pub use search::SearchOutcome;
 pub use store::TrialStore;
 pub(crate) use store::{MemoryStore, MemoryTrials};
 

@@ -1,36 +1,128 @@
-//! The steps of a search for a setting. Each is an ordinary run of the values that it tries.
+//! Drives the searches that decide which cases a run reports.
+//!
+//! A search is a sequence of steps, and each step is an ordinary run of the scenario with other
+//! [`Edits`]. The caller decides where a step's trials run and where they're saved, so every kind
+//! of search can resume and use an executor.
 
-use edgelag_experiment::{Assessment, SearchProgress};
-use edgelag_scenario::{Scenario, SearchValue};
+use edgelag_experiment::{Assessment, PlacementSearch, SearchProgress};
+use edgelag_scenario::{Placements, Scenario, Search};
+use edgelag_sim::OnProgress;
 
-/// Runs the search of a scenario, and returns the scenario with all values that were tried; `None`
-/// if it has no search. If the stores of all steps share their trials, running it simulates nothing.
-///
-/// `load` loads the scenario with some values. `assess` runs such a step, usually through
-/// [`Pipeline::assess`](super::Pipeline::assess), and returns `None` to end the search early.
-///
-/// # Errors
-/// Those of the two functions.
-pub fn solve<E>(
-    start: &Scenario,
-    load: impl Fn(&[SearchValue]) -> Result<Scenario, E>,
-    mut assess: impl FnMut(&Scenario) -> Result<Option<Vec<Assessment>>, E>,
-) -> Result<Option<Scenario>, E> {
-    let Some(search) = &start.search else {
-        return Ok(None);
-    };
+use super::{MemoryStore, MemoryTrials, Pipeline};
+use crate::edits::Edits;
+use crate::error::Error;
 
+/// The cases that a search ends with, and the edits that load them.
+pub struct SearchOutcome {
+    pub edits: Edits,
+    pub scenario: Scenario,
+}
+
+/// One assessment per case of a step, or `None` if some of its trials are missing.
+type StepResult<E> = Result<Option<Vec<Assessment>>, E>;
+
+impl Pipeline<'_> {
+    /// Searches for a placement, and then for a setting. Returns `None` if the scenario, which was
+    /// loaded with `edits`, needs neither.
+    ///
+    /// `load` reloads the scenario with a step's edits. `assess` runs that step, usually by calling
+    /// [`Pipeline::assess`]. A search for a setting ends early if trials are missing.
+    ///
+    /// # Errors
+    /// Passes on the errors of both functions. Returns [`Error::Stopped`] if a search for a
+    /// placement is missing trials.
+    pub fn search<E: From<Error>>(
+        &self,
+        edits: &Edits,
+        load: impl Fn(&Edits) -> Result<Scenario, E>,
+        mut assess: impl FnMut(&Pipeline, &Edits) -> StepResult<E>,
+    ) -> Result<Option<SearchOutcome>, E> {
+        let mut run_step = |edits: &Edits| {
+            let scenario = load(edits)?;
+            let assessments = assess(&self.for_step(&scenario), edits)?;
+            Ok::<_, E>(assessments.map(|assessments| FinishedStep {
+                scenario,
+                assessments,
+            }))
+        };
+        let finish = |edits: Edits| load(&edits).map(|scenario| SearchOutcome { edits, scenario });
+
+        let mut placed = None;
+        if let Some(placements) = self.scenario.open_placements() {
+            placed = Some(finish(choose_placements(
+                placements,
+                edits,
+                &mut run_step,
+            )?)?);
+        }
+
+        let (scenario, edits) = match &placed {
+            Some(placed) => (&placed.scenario, &placed.edits),
+            None => (self.scenario, edits),
+        };
+        match &scenario.search {
+            Some(search) => finish(solve(search, edits, run_step)?).map(Some),
+            None => Ok(placed),
+        }
+    }
+
+    /// Like [`Pipeline::assess`], but runs the trials in this process and then discards them.
+    ///
+    /// # Errors
+    /// Fails if a trial exceeds its limits.
+    pub fn assess_unsaved(&self, threads: usize, on_progress: &OnProgress) -> StepResult<Error> {
+        let trials = MemoryTrials::default();
+        let mut store = MemoryStore::new(self.scenario, &trials, threads, on_progress);
+        Ok(self.assess(&mut store)?)
+    }
+}
+
+struct FinishedStep {
+    scenario: Scenario,
+    assessments: Vec<Assessment>,
+}
+
+/// Screens placements with one trial each, and returns the edits that select the finalists.
+fn choose_placements<E: From<Error>>(
+    placements: &Placements,
+    edits: &Edits,
+    mut run_step: impl FnMut(&Edits) -> Result<Option<FinishedStep>, E>,
+) -> Result<Edits, E> {
+    let mut search = PlacementSearch::new(placements);
+    while let Some(shortlist) = search.next_step() {
+        let screening = Edits {
+            trials: Some(1),
+            effort: None,
+            shortlist,
+            ..edits.clone()
+        };
+        let step = run_step(&screening)?.ok_or(Error::Stopped)?;
+        search.add(screening.shortlist, &step.scenario, &step.assessments);
+    }
+    Ok(Edits {
+        shortlist: search.finalists(),
+        ..edits.clone()
+    })
+}
+
+/// Narrows down a setting, and returns the edits that select every value tried. Those cases keep
+/// their IDs, so the final run can reuse their trials.
+fn solve<E>(
+    search: &Search,
+    edits: &Edits,
+    mut run_step: impl FnMut(&Edits) -> Result<Option<FinishedStep>, E>,
+) -> Result<Edits, E> {
     let mut progress = SearchProgress::new(search);
     let mut tried = Vec::new();
     let mut values = search.values();
     while !values.is_empty() {
-        let step = load(&values)?;
+        let step = run_step(&edits.with_search_values(&values))?;
         tried.append(&mut values);
 
-        if let Some(assessments) = assess(&step)? {
-            progress.add(&step, &assessments);
+        if let Some(step) = step {
+            progress.add(&step.scenario, &step.assessments);
             values = progress.next_values();
         }
     }
-    load(&tried).map(Some)
+    Ok(edits.with_search_values(&tried))
 }

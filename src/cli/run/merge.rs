@@ -7,10 +7,12 @@ use std::process::ExitCode;
 
 use itertools::Itertools;
 
-use edgelag_api::pipeline::{Pipeline, TrialStore, solve};
+use edgelag_api::Edits;
+use edgelag_api::pipeline::{Pipeline, TrialStore};
 use edgelag_experiment::{Plan, TrialId};
 use edgelag_model::case::Case;
-use edgelag_scenario::{Scenario, SearchValue};
+use edgelag_scenario::Scenario;
+use edgelag_scenario::text::escape;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::Observations;
 
@@ -95,23 +97,27 @@ pub(crate) fn merge(folders: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, 
 /// Follows a search as far as its trials are saved, and turns the journals to all its values.
 fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Scenario>, CliError> {
     let header = journals[0].header().clone();
-    let load = |values: &[SearchValue]| header.request()?.load_step(values);
-    let assess = |step: &Scenario| {
+    let load = |edits: &Edits| header.request()?.load_with(edits);
+    let assess = |step: &Pipeline, edits: &Edits| {
         for journal in &mut *journals {
-            journal.set_cases(step);
+            journal.set_cases(step.scenario(), edits);
         }
-        start
-            .for_step(step)
-            .assess(&mut SavedTrials::new(journals, &step.cases)?)
-    };
-    let solved = solve(start.scenario(), load, assess)?;
 
-    if let Some(solved) = &solved {
-        for journal in journals {
-            journal.set_cases(solved);
+        let assessments = step.assess(&mut SavedTrials::new(journals, step.plan().cases)?)?;
+        if assessments.is_none() && step.scenario().placements.is_some() {
+            let error = CliError::user("the search for a placement has no results yet");
+            return Err(error.with_help(format!("resume the run: {}", escape(&header.command))));
         }
+        Ok(assessments)
+    };
+    let Some(outcome) = start.search(&header.edits, load, assess)? else {
+        return Ok(None);
+    };
+
+    for journal in journals {
+        journal.set_cases(&outcome.scenario, &outcome.edits);
     }
-    Ok(solved)
+    Ok(Some(outcome.scenario))
 }
 
 /// The trials of several journals. It runs none.

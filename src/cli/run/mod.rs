@@ -17,10 +17,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use edgelag_api::Edits;
-use edgelag_api::pipeline::{Pipeline, TrialStore, choose_placements, solve};
+use edgelag_api::pipeline::{Pipeline, TrialStore};
 use edgelag_experiment::{PlacementSearch, TrialId};
 use edgelag_model::case::Case;
-use edgelag_scenario::{Scenario, SearchValue};
+use edgelag_sim::Execution;
 
 use crate::args::{RunArgs, Shard, ShardArg};
 use crate::execution;
@@ -53,7 +53,10 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     }
 
     let threads = execution::threads(&args.execution_args);
-    place_replicas(&mut request, &mut loaded, threads, args)?;
+    if args.shard.is_some() && loaded.scenario.open_placements().is_some() {
+        place_replicas(&mut request, &mut loaded, threads, args)?;
+    }
+
     let execution = args.execution_args.execution.unwrap_or_default();
     let pipeline = Pipeline::new(&loaded.scenario, execution, threads)?;
     let plan = pipeline.plan();
@@ -89,27 +92,20 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
 
     let outcome = match args.shard {
         Some(ShardArg { shard, .. }) => run_shard(&mut runner, shard, args),
-        None if loaded.scenario.search.is_some() => {
-            run_search(&request, &pipeline, &mut runner, &mut writer)
-        }
-        None => run_whole(&pipeline, &mut runner, &mut writer),
+        None => search_and_run(&request, &pipeline, &mut runner, &mut writer),
     };
     progress.finish();
     outcome.or_else(|stop| end_early(stop, &runner))
 }
 
-/// If the scenario searches for a placement, makes the best ones its cases. Nothing of the search
-/// is saved: it always gives the same cases, so each shard and each resumed run repeats it.
+/// Searches for the best placements before a shard starts, because shards need all cases in
+/// advance. The search is deterministic, so every shard finds the same ones.
 fn place_replicas(
     request: &mut Request,
     loaded: &mut Loaded,
     threads: usize,
     args: &RunArgs,
 ) -> Result<(), CliError> {
-    if loaded.scenario.placements.is_none() {
-        return Ok(());
-    }
-
     let progress = Progress::new(
         PlacementSearch::BUDGET as u64,
         args.results.progress_display(),
@@ -119,18 +115,14 @@ fn place_replicas(
         true
     };
     let load = |edits: &Edits| request.load_with(edits);
-    let chosen = choose_placements(
-        &loaded.scenario,
-        &request.edits,
-        load,
-        threads,
-        &on_progress,
-    );
+    let assess = |step: &Pipeline, _: &Edits| Ok(step.assess_unsaved(threads, &on_progress)?);
+    let start = Pipeline::new(&loaded.scenario, Execution::Direct, threads)?;
+    let outcome = start.search(&request.edits, load, assess);
     progress.finish();
 
-    if let Some(edits) = chosen? {
-        loaded.scenario = request.load_with(&edits)?;
-        request.edits = edits;
+    if let Some(outcome) = outcome? {
+        loaded.scenario = outcome.scenario;
+        request.edits = outcome.edits;
     }
     Ok(())
 }
@@ -163,9 +155,10 @@ fn header(args: &RunArgs, request: &Request, loaded: &Loaded) -> Result<JournalH
         texts: texts.collect::<Result<_, _>>()?,
         edits: request.edits.clone(),
         shard: args.shard.map(|arg| arg.shard),
+        is_search: loaded.scenario.search.is_some() || loaded.scenario.open_placements().is_some(),
         cases: Vec::new(),
     };
-    header.set_cases(&loaded.scenario);
+    header.set_cases(&loaded.scenario, &request.edits);
     Ok(header)
 }
 
@@ -207,22 +200,25 @@ fn run_shard(runner: &mut Runner, shard: Shard, args: &RunArgs) -> Result<ExitCo
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs the steps of a search from its `start`, and writes the results of all values together.
-fn run_search(
+/// Runs the searches, if the scenario has any, and then the cases that they end with.
+fn search_and_run(
     request: &Request,
     start: &Pipeline,
     runner: &mut Runner,
     writer: &mut ResultsWriter,
 ) -> Result<ExitCode, Stop> {
-    let load = |values: &[SearchValue]| Ok(request.load_step(values)?);
-    let assess = |step: &Scenario| {
-        let pipeline = start.for_step(step);
-        pipeline.assess(&mut runner.for_step(&pipeline)?)
+    let load = |edits: &Edits| Ok(request.load_with(edits)?);
+    let assess = |step: &Pipeline, edits: &Edits| step.assess(&mut runner.for_step(step, edits)?);
+    let Some(outcome) = start.search(&request.edits, load, assess)? else {
+        return run_whole(start, runner, writer);
     };
-    let solved = solve(start.scenario(), load, assess)?;
 
-    let pipeline = start.for_step(solved.as_ref().unwrap_or(start.scenario()));
-    run_whole(&pipeline, &mut runner.for_step(&pipeline)?, writer)
+    let pipeline = start.for_step(&outcome.scenario);
+    run_whole(
+        &pipeline,
+        &mut runner.for_step(&pipeline, &outcome.edits)?,
+        writer,
+    )
 }
 
 fn run_whole(

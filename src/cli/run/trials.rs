@@ -9,6 +9,7 @@ use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use edgelag_api::Edits;
 use edgelag_api::pipeline::{Pipeline, TrialStore};
 use edgelag_experiment::{Plan, TrialId, each_trial};
 use edgelag_model::case::Case;
@@ -48,6 +49,12 @@ impl From<CliError> for Stop {
     }
 }
 
+impl From<edgelag_api::Error> for Stop {
+    fn from(error: edgelag_api::Error) -> Stop {
+        Stop::Failed(error.into())
+    }
+}
+
 /// The trials of a run in its journal.
 pub(super) struct Runner<'a> {
     pub(super) plan: Plan<'a>,
@@ -63,7 +70,7 @@ impl Runner<'_> {
     pub(super) fn saved_count(&self) -> String {
         let saved = self.journal.trial_count();
         let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
-        if self.journal.header().is_search() || !self.plan.cases.iter().all(is_fixed) {
+        if self.journal.header().is_search || !self.plan.cases.iter().all(is_fixed) {
             return pluralize(saved, "trial");
         }
         let planned = self.journal.index().trials().count();
@@ -71,8 +78,12 @@ impl Runner<'_> {
     }
 
     /// The runner of a step of the search.
-    pub(super) fn for_step<'s>(&'s mut self, step: &Pipeline<'s>) -> Result<Runner<'s>, CliError> {
-        self.journal.set_cases(step.scenario());
+    pub(super) fn for_step<'s>(
+        &'s mut self,
+        step: &Pipeline<'s>,
+        edits: &Edits,
+    ) -> Result<Runner<'s>, CliError> {
+        self.journal.set_cases(step.scenario(), edits);
         if let Simulator::Executor = self.simulator {
             executor::send_plan(self.journal.header())?;
         }

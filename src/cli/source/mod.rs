@@ -10,7 +10,7 @@ use edgelag_model::case::Case;
 use edgelag_report::ScenarioInput;
 use edgelag_scenario::text::{LoadError, escape};
 use edgelag_scenario::{
-    Scenario, SearchValue, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
     merged_toml_with_sources,
 };
 
@@ -149,11 +149,6 @@ impl Request {
             [source] => load_one(source, &self.edits),
             several => load_several(several, &self.edits, self.workloads),
         }
-    }
-
-    /// Loads a step of the search, without printing anything.
-    pub(crate) fn load_step(&self, values: &[SearchValue]) -> Result<Scenario, CliError> {
-        self.load_with(&self.edits.with_search_values(values))
     }
 
     /// Loads the cases with other edits, without printing anything.

@@ -98,6 +98,13 @@ pub struct Scenario {
 }
 
 impl Scenario {
+    /// Returns the placements to search, unless a search has already chosen the cases.
+    pub fn open_placements(&self) -> Option<&Placements> {
+        self.placements
+            .as_ref()
+            .filter(|placements| placements.tried == 0)
+    }
+
     /// The group of `any_of` to which the case at this index belongs, if any.
     pub fn any_of_at(&self, index: usize) -> Option<&AnyOf> {
         let group = self.any_of.partition_point(|it| it.cases.end <= index);

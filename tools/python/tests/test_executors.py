@@ -11,6 +11,16 @@ from common import PROGRAM, ROOT, InFolder
 ALL = "--set=maximize=off"
 # edgelag chooses the number of trials. The short TTLs come close to the limit, and so need more.
 ROUNDS = ["--set=trials=off", "--effort=0.01", "--require=stale_rate < 6%"]
+PLACEMENT = """
+minimize = "read.mean"
+duration = "5s"
+trials = 2
+client.users = { at = ["GRU", "SYD"], reads = "10/s" }
+[namespace.kv]
+keys = 10
+replicas = { choose = 3, from = "aws" }
+replication = "multi-primary"
+"""
 
 
 class Unreliable:
@@ -87,6 +97,20 @@ class Executors(InFolder):
         results = edgelag.run("plan.toml", options=options, executor=Unreliable(), out="results")
         self.assertEqual(results.chosen, [f"ttl={results.solved[0]['text']}"])
         self.assert_same_as_program("results", "run", "plan.toml", *options)
+
+    def test_a_placement_search_runs_on_an_executor_and_resumes(self):
+        Path("place.toml").write_text(PLACEMENT)
+        first = Unreliable(lambda number, result: result if number <= 3 else die())
+        with self.assertRaisesRegex(edgelag.Error, "the worker has died"):
+            edgelag.run("place.toml", executor=first, tasks=1, out="results")
+
+        again = Unreliable()
+        results = edgelag.run("place.toml", executor=again, tasks=1, out="results")
+        self.assert_same_as_program("results", "run", "place.toml")
+
+        # The search screens 400 placements, and no trial runs twice.
+        finalists = sum(case["trials"] for case in results.manifest["cases"])
+        self.assertEqual(sum(map(len, first.trials[:3] + again.trials)), 400 + finalists)
 
     def test_an_executor_runs_only_the_trials_of_the_rounds(self):
         executor = Unreliable()

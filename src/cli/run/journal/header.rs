@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use edgelag_api::Edits;
 use edgelag_base::SourceFile;
 use edgelag_experiment::{CaseId, TrialId};
-use edgelag_scenario::{Scenario, Search, Workloads, is_scenario_file};
+use edgelag_scenario::{Scenario, Workloads, is_scenario_file};
 
 use crate::args::Shard;
 use crate::failure::CliError;
@@ -32,6 +32,8 @@ pub struct JournalHeader {
     pub edits: Edits,
     /// The part of the trials that the journal is for; `None` for all.
     pub shard: Option<Shard>,
+    /// Whether the run searches, so that its cases change from step to step.
+    pub is_search: bool,
     /// The cases in order.
     pub cases: Vec<PlannedCase>,
 }
@@ -88,14 +90,9 @@ impl JournalHeader {
         !self.texts.is_empty() && self.shard.is_none_or(Shard::is_valid)
     }
 
-    /// Whether the run searches for a setting, so that its cases change from step to step.
-    pub(crate) fn is_search(&self) -> bool {
-        !self.edits.search_values.is_empty()
-    }
-
     /// Describes the cases of this scenario, which is that of the run or a step of its search.
-    pub(crate) fn set_cases(&mut self, scenario: &Scenario) {
-        self.edits.search_values = scenario.search.iter().flat_map(Search::values).collect();
+    pub(crate) fn set_cases(&mut self, scenario: &Scenario, edits: &Edits) {
+        self.edits.clone_from(edits);
         self.cases = PlannedCase::all_of(scenario);
     }
 

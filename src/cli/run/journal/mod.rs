@@ -9,6 +9,7 @@ use std::io::{self, BufReader, Cursor, ErrorKind, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use edgelag_api::Edits;
 use edgelag_experiment::{CaseId, DecodedTrial, TrialId, decode, encode, matches_case};
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
@@ -106,7 +107,7 @@ impl Journal {
         let mut end = first.end();
         while let Some(entry) = reader.next_entry()? {
             if let Some(DecodedTrial { case, trial, .. }) = decode(&entry.content)
-                && (header.is_search() || index.find(case, trial).is_some())
+                && (header.is_search || index.find(case, trial).is_some())
             {
                 offsets.insert((case, trial), entry.start);
                 end = entry.end();
@@ -145,8 +146,8 @@ impl Journal {
     }
 
     /// Turns to a step of the search. The file keeps the header of the first one.
-    pub(super) fn set_cases(&mut self, step: &Scenario) {
-        self.header.set_cases(step);
+    pub(super) fn set_cases(&mut self, step: &Scenario, edits: &Edits) {
+        self.header.set_cases(step, edits);
         self.index = TrialIndex::new(&self.header);
     }
 
