@@ -30,6 +30,14 @@ pub enum Error {
         /// Why the first case has no value.
         reason: String,
     },
+    /// A search can't succeed, because no case has a value for one of its thresholds.
+    #[error("the search can't pass `{threshold}`: {reason}")]
+    Threshold {
+        /// The threshold as it is written.
+        threshold: String,
+        /// Why the first case has no value.
+        reason: String,
+    },
     /// A trial has exceeded a limit, such as `waiting` or `timers` of `[limits]`.
     #[error("{message}")]
     Overrun {

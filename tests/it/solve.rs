@@ -238,3 +238,15 @@ fn the_placement_among_all_regions_of_a_provider_is_found() {
         assert_eq!(verdict.matches(region).count(), 1, "{summary}");
     }
 }
+
+/// Without `servers`, no traffic level has a utilization.
+#[test]
+fn a_search_that_cannot_pass_is_rejected_before_it_runs() {
+    let error = run(TTL, "--require utilization<80% --maximize traffic")
+        .exits(2)
+        .stderr();
+    assert!(
+        error.contains("the search can't pass `utilization"),
+        "{error}"
+    );
+}

@@ -20,6 +20,7 @@ mod store;
 
 use std::sync::Arc;
 
+use edgelag_model::case::{MetricSelector, LocationFilter};
 use edgelag_base::parallel::Pool;
 use edgelag_experiment::{Plan, RunError};
 use edgelag_scenario::{Scenario, why_no_value};
@@ -46,13 +47,15 @@ impl<'a> Pipeline<'a> {
     /// Plans the trials of a scenario. They are analyzed on `threads` threads.
     ///
     /// # Errors
-    /// No case has a value of the objective, or the threads cannot be started.
+    /// Fails if no case has a value for the objective or for a search's threshold, or if the
+    /// threads can't be started.
     pub fn new(
         scenario: &'a Scenario,
         execution: Execution,
         threads: usize,
     ) -> Result<Pipeline<'a>, Error> {
         check_objective(scenario)?;
+        check_search(scenario)?;
         Ok(Pipeline {
             scenario,
             plan: Plan {
@@ -112,15 +115,42 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
         return Ok(());
     };
 
-    let reasons = scenario
-        .cases
-        .iter()
-        .map(|case| why_no_value(case, &objective.selection));
-    match reasons.collect::<Option<Vec<_>>>() {
-        Some(reasons) => Err(Error::Objective {
+    match why_no_case_has(scenario, &objective.selection) {
+        Some(reason) => Err(Error::Objective {
             objective: objective.text.clone(),
-            reason: reasons[0].clone(),
+            reason,
         }),
         None => Ok(()),
     }
+}
+
+/// Rejects a search in which every step would be inconclusive.
+fn check_search(scenario: &Scenario) -> Result<(), Error> {
+    if scenario.search.is_none() && scenario.placements.is_none() {
+        return Ok(());
+    }
+
+    // Whether a location has a value can depend on the placement.
+    let thresholds = scenario.cases[0].thresholds.iter().filter(|threshold| {
+        scenario.placements.is_none() || threshold.selection.locations == LocationFilter::Together
+    });
+    for threshold in thresholds {
+        if let Some(reason) = why_no_case_has(scenario, &threshold.selection) {
+            return Err(Error::Threshold {
+                threshold: threshold.text.clone(),
+                reason,
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Returns why the first case has no value for a metric, unless some case may have one.
+fn why_no_case_has(scenario: &Scenario, selector: &MetricSelector) -> Option<String> {
+    let reasons: Option<Vec<String>> = scenario
+        .cases
+        .iter()
+        .map(|case| why_no_value(case, selector))
+        .collect();
+    reasons?.into_iter().next()
 }
