@@ -227,6 +227,9 @@ fn need_of(check: &Check, metrics: &CaseMetrics) -> Need {
 
 /// Whether the writes that the budget allows can plausibly exceed a limit on the longest staleness.
 fn is_in_reach(threshold: &Threshold, value: &MetricValue, metrics: &CaseMetrics) -> bool {
+    /// Heavier traffic is sampled, so a budget never covers many more writes than this.
+    const MAX_SIMULATED_WRITES: f64 = 1e6;
+
     let Some(index) = namespace_index(value, metrics) else {
         return false;
     };
@@ -237,7 +240,7 @@ fn is_in_reach(threshold: &Threshold, value: &MetricValue, metrics: &CaseMetrics
     let case = metrics.case();
     let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.last());
     let tail = Tail {
-        draws: (case.write_rate(index) * seconds).min(Tail::REPORTED_DRAWS),
+        draws: (case.write_rate(index) * seconds).min(MAX_SIMULATED_WRITES),
         queue_wait: Duration::ZERO,
     };
     !threshold.allows(case.staleness_bound(index, tail).as_secs_f64())

@@ -407,8 +407,8 @@ impl Scan<'_> {
         }
     }
 
-    /// Returns the level that a signal has to return to. An ongoing incident or a new leader can keep
-    /// it above the baseline, with nothing to recover from.
+    /// Returns the level that a signal has to return to. An ongoing incident or a new leader can
+    /// keep it above the baseline, with nothing to recover from.
     fn normal_level(self, signal: &Signal, omitted: Option<usize>) -> Baseline {
         let baseline = signal.level_in(self.baseline, omitted);
         let latest = signal.level_in(self.end_state, omitted);

@@ -33,10 +33,7 @@ impl LongestStale {
             evidence.ended = evidence.ended.max(threshold);
         }
 
-        let tail = Tail {
-            draws: Tail::REPORTED_DRAWS,
-            queue_wait: outcome.longest_queue_wait(),
-        };
+        let tail = Tail::for_month(case, index, outcome.longest_queue_wait());
         let is_cut_short = evidence.is_cut_short(case);
         LongestStale {
             nanos: evidence.longest(is_cut_short),

@@ -4,7 +4,7 @@
 //! derived here, and `src/sim/tests/it/properties/guarantees.rs` tests each claim on random
 //! scenarios.
 
-use edgelag_base::{Duration, LocationIx, NamespaceIx};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability};
 
 use super::{Case, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
@@ -28,8 +28,21 @@ pub struct Tail {
 }
 
 impl Tail {
-    /// The draws of the bound that results report.
-    pub const REPORTED_DRAWS: f64 = 1e6;
+    /// Returns the assumptions behind the reported bound, which covers 30 days of traffic.
+    pub fn for_month(case: &Case, index: NamespaceIx, queue_wait: Duration) -> Tail {
+        const MONTH_SECONDS: f64 = 30.0 * 86_400.0;
+        /// Even with rare writes, the many trials of a run must stay within the bound.
+        const MIN_DRAWS: f64 = 1e6;
+
+        // Each write draws its own delay to every replica and cache.
+        let namespace = &case.namespaces[index];
+        let receivers =
+            f64::from(namespace.placement.count()) + namespace.visibility.readers.len() as f64;
+        Tail {
+            draws: (MONTH_SECONDS * case.write_rate(index) * receivers).max(MIN_DRAWS),
+            queue_wait,
+        }
+    }
 }
 
 impl Case {
@@ -276,10 +289,12 @@ impl Case {
         }
 
         // Only a lease keeps a fetch from storing the old value after the purge has passed, and
-        // only if what it reads is up to date.
+        // only if what it reads is up to date. It doesn't cover a write-through, whose
+        // acknowledgment can arrive after the purge of a newer write.
         if let [only] = tiers[..]
             && let Some(purge) = &only.purge
             && purge.lease
+            && only.write_through == Probability::ZERO
             && !purge.soft
             && !purge.may_be_lost()
             && !namespace.has_faults

@@ -40,8 +40,8 @@ impl Trial<'_> {
         let readers = &namespace.visibility.readers;
         tally.total.count_windows(readers, &write, until, weight);
 
-        // A lost disk reopens the windows of all earlier writes. That counts toward the maximum, but in
-        // a phase's percentiles it would only measure how long the trial had run.
+        // A lost disk reopens the windows of all earlier writes. That counts toward the maximum,
+        // but in a phase's percentiles it would only measure how long the trial had run.
         if !tally.segments.is_empty() {
             let mut first_spread = write.clone();
             for (since, reader) in first_spread.since.iter_mut().zip(&followed.readers) {

@@ -75,10 +75,7 @@ fn bound(outcome: &CaseTrials, row: &Row) -> Option<Duration> {
     let mut namespaces = case.namespace_indices();
     let index = namespaces.find(|&it| row.namespace() == Some(&case.namespaces[it].name))?;
 
-    let tail = Tail {
-        draws: Tail::REPORTED_DRAWS,
-        queue_wait: outcome.longest_queue_wait(),
-    };
+    let tail = Tail::for_month(case, index, outcome.longest_queue_wait());
     let is_longest = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
     Some(case.staleness_bound(index, tail)).filter(|&bound| is_longest && bound < Duration::MAX)
 }
@@ -128,6 +125,49 @@ fn the_bound_includes_the_silence_after_a_link_failure() {
 
     let (longest, bound) = found.read("staleness", "max").interval.unwrap();
     assert!(longest > 45.0 && bound < 60.0, "{longest} to {bound}");
+}
+
+/// Jitter lets an acknowledgment arrive after the purge of a newer write. Its value then stays
+/// cached until the next write, which takes seconds although purges take milliseconds.
+#[test]
+fn a_lease_does_not_bound_a_write_through() {
+    let found = lab::run(
+        "trials = 2
+         duration = '10min'
+         network.jitter = { p50 = '1ms', p99 = '20ms' }
+         client.users = { at = ['FRA', 'SIN'], reads = '100/s', writes = '10/s' }
+         [namespace.kv]
+         keys = 500
+         replicas = ['IAD']
+         cache.edge = { ttl = '10min', write_through = 1, purge.lease = true }",
+    );
+
+    let (_, bound) = found.read("staleness", "max").interval.unwrap();
+    assert!((600.0..700.0).contains(&bound), "{bound}");
+}
+
+/// The longest of n exponential lags is about ln(n) times their mean. With four backups, a month
+/// has 1e7 lags at one write per second, and 5e10 at 5,000.
+#[test]
+fn the_bound_covers_a_month_of_writes() {
+    for (writes, monthly_maximum) in [(1, 16.2), (5_000, 24.7)] {
+        let found = lab::run(&format!(
+            "trials = 2
+             duration = '5s'
+             network.rtt.constant = '0s'
+             client.users = {{ at = 'FRA', reads = '10/s', writes = '{writes}/s' }}
+             [namespace.kv]
+             keys = 100_000
+             replicas = ['IAD', 'FRA', 'SIN', 'NRT', 'SYD']
+             replication.primary-backup.lag.exponential.mean = '1s'"
+        ));
+
+        let (_, bound) = found.read("staleness", "max").interval.unwrap();
+        assert!(
+            (monthly_maximum..1.2 * monthly_maximum).contains(&bound),
+            "{bound} at {writes}/s"
+        );
+    }
 }
 
 /// The upper tier polls every second, but the edge keeps its copy for 8 s, which its cap allows.
