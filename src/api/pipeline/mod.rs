@@ -20,9 +20,9 @@ mod store;
 
 use std::sync::Arc;
 
-use edgelag_model::case::{MetricSelector, LocationFilter};
 use edgelag_base::parallel::Pool;
 use edgelag_experiment::{Plan, RunError};
+use edgelag_model::case::{LocationFilter, MetricSelector};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
 

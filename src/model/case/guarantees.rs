@@ -18,6 +18,9 @@ use crate::station::{ServerRole, ServiceKind};
 /// A change travels to its receiver, on to a leader, and to the followers and back.
 const HOPS_OF_CHANGE: u32 = 4;
 
+/// Even with rare writes, the many trials of a run must stay within the reported bound.
+const MIN_DRAWS: f64 = 1e6;
+
 /// The assumptions behind a bound on staleness.
 #[derive(Clone, Copy, Debug)]
 pub struct Tail {
@@ -31,8 +34,6 @@ impl Tail {
     /// Returns the assumptions behind the reported bound, which covers 30 days of traffic.
     pub fn for_month(case: &Case, index: NamespaceIx, queue_wait: Duration) -> Tail {
         const MONTH_SECONDS: f64 = 30.0 * 86_400.0;
-        /// Even with rare writes, the many trials of a run must stay within the bound.
-        const MIN_DRAWS: f64 = 1e6;
 
         // Each write draws its own delay to every replica and cache.
         let namespace = &case.namespaces[index];
@@ -41,6 +42,19 @@ impl Tail {
         Tail {
             draws: (MONTH_SECONDS * case.write_rate(index) * receivers).max(MIN_DRAWS),
             queue_wait,
+        }
+    }
+
+    /// Returns the assumptions for all but the slowest message on a write's path.
+    ///
+    /// Two independent messages both exceed their 1-in-n quantile only once in n² draws.
+    fn for_second_slowest(self) -> Tail {
+        /// The pairs among the 20 messages of a long path.
+        const PAIRS: f64 = 190.0;
+
+        Tail {
+            draws: (PAIRS * self.draws).sqrt().max(MIN_DRAWS).min(self.draws),
+            ..self
         }
     }
 }
@@ -145,9 +159,10 @@ impl Case {
             return Duration::MAX;
         }
 
-        let hop = self.longest_hop(index, tail);
-        let mut bound =
-            self.time_in_replicas(index, hop, tail) + self.time_in_caches(index, hop, tail);
+        let hop = self.longest_hop(index, tail.for_second_slowest());
+        let slowest_hop = self.longest_hop(index, tail);
+        let mut bound = Duration::from_nanos(slowest_hop.as_nanos().saturating_sub(hop.as_nanos()));
+        bound += self.time_in_replicas(index, hop, tail) + self.time_in_caches(index, hop, tail);
         for stream in self.streams_into(index) {
             let lag = stream.lag.as_ref().map(|lag| lag.rare(tail.draws));
             bound += stream.batch + lag.unwrap_or_default() + times(hop, HOPS_OF_CHANGE);
