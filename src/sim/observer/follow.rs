@@ -232,6 +232,7 @@ impl Observers {
             return;
         };
         let is_applied = followed.is_applied(now);
+        let is_lost = followed.applied.iter().all(|&at| at == Time::NEVER);
         let next_applied = followed.next_applied(now);
 
         let state = &mut followed.readers[usize::from(reader)];
@@ -245,9 +246,11 @@ impl Observers {
         }
 
         // Faults are lifted after the trial so that it can drain. No client reads from a replica
-        // that comes back then, so its old values must not reopen a window.
+        // that comes back then, so its old values must not reopen a window. But a write that no
+        // replica has is gone for good, and reads that waited may already have missed it.
         let until = followed.observed.until;
-        if view.groups[id.namespace].spec.has_faults && state.since < until && until <= now {
+        let has_faults = view.groups[id.namespace].spec.has_faults;
+        if has_faults && !is_lost && state.since < until && until <= now {
             return;
         }
 
