@@ -86,7 +86,7 @@ fn keep_worst(worst: &mut IndexMap<RowKey, Row>, row: &Row, phase: Option<Phase>
         // The deviations no longer describe the interval.
         kept.variation.deviations.clear();
     }
-    if other.estimate.is_lower_bound() {
+    if other.estimate.is_lower_bound() && kept.estimate.value.is_finite() {
         kept.estimate = kept.estimate.into_lower_bound();
     }
 }

@@ -248,3 +248,38 @@ fn a_peak_does_not_hide_a_slow_catch_up() {
         run(&[&peak, store], "--duration 10min").assert_within("", "recovery", 37.0..=47.0);
     }
 }
+
+/// The backlog of the slowdown drains from 120 s to 210 s, wherever the other fault lies.
+#[test]
+fn a_harmless_fault_does_not_hide_a_slow_recovery() {
+    let fault =
+        "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";
+    for start in [50, 60, 100, 120] {
+        for end in [130, 200, 400] {
+            let length = end - start;
+            let harmless = format!(
+                "fault.harmless.what.site-slow = {{ at = 'IAD', added = '1us' }}
+                 fault.harmless.start = '{start}s'
+                 fault.harmless.for = '{length}s'"
+            );
+            let run = run(
+                &[SERVER, fault, &harmless],
+                "--duration 10min --require recovery<85s",
+            );
+            run.assert_within("", "recovery", 75.0..=105.0);
+            assert_ne!(run.exit_code, 0, "{}", run.text());
+        }
+    }
+}
+
+/// Errors stop as soon as the longer outage ends.
+#[test]
+fn an_ongoing_outage_is_not_a_slow_recovery() {
+    for start in [50, 60, 100] {
+        let longer = format!(
+            "fault.longer = {{ what.store-errors.namespaces = ['db'], start = '{start}s', for = '3min' }}"
+        );
+        let run = run(&[STORE, CRASH, &longer], "--require recovery<10s");
+        assert_eq!(run.exit_code, 0, "{}", run.text());
+    }
+}

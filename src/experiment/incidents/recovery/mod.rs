@@ -4,6 +4,8 @@
 //! That total climbs while the signal is elevated and falls afterward, so its peak marks the end
 //! of recovery. Latency is not a signal, because a failover to a slower leader still recovers.
 
+mod overlap;
+
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -15,6 +17,7 @@ use edgelag_stats::{Baseline, Counts, Estimate, jackknife_margin};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
+use overlap::Overlap;
 
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
@@ -123,7 +126,46 @@ pub(super) fn aftermaths(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath>
     }
 
     finish_interrupted_recoveries(&mut aftermaths, grid.episodes(), &peaks);
+    for overlap in Overlap::find_all(&incidents) {
+        extend_recoveries(&mut aftermaths, &overlap, grid, &signals, trials);
+    }
     aftermaths
+}
+
+/// Applies an overlap to the episode in which it starts.
+fn extend_recoveries(
+    aftermaths: &mut [Aftermath],
+    overlap: &Overlap,
+    grid: &TimeGrid,
+    signals: &[Vec<Signal>],
+    trials: &CaseTrials,
+) {
+    if overlap.times.start < trials.case.warmup {
+        return;
+    }
+
+    let episodes = grid.episodes();
+    let position_at = |time| episodes.partition_point(|episode| episode.active.end < time);
+    let aftermath = &mut aftermaths[position_at(overlap.times.start)];
+    let last = &episodes[position_at(overlap.times.end)];
+
+    let end_state = &end_state(trials.case, grid, last);
+    let scan = Scan {
+        grid,
+        episode: last,
+        baseline: if aftermath.baseline.is_empty() {
+            end_state
+        } else {
+            &aftermath.baseline
+        },
+        end_state,
+        may_fail_over: true,
+        is_two_sided: false,
+        max_rise: trials.case.highest_factor(),
+    };
+    for (recovery, signals) in aftermath.recoveries.iter_mut().zip(signals) {
+        overlap.extend_recovery(&mut recovery.time, scan, signals, trials);
+    }
 }
 
 fn names_where(incidents: &[Incident], has_kind: fn(IncidentKind) -> bool) -> BTreeSet<String> {
@@ -426,36 +468,49 @@ impl Scan<'_> {
     }
 
     fn recovery(self, signals: &[Signal], trials: &CaseTrials) -> Recovery {
-        let start = self.episode.active.end;
-        let calm = self.episode.calm_until.since(start);
-        let errors = &signals[0];
-        let count = trials.trials.len();
+        let errors_end = self.errors_end(&signals[0]);
+        let time = match errors_end {
+            Some(_) => self.recovery_time(signals, trials),
+            None => self.unfinished(trials),
+        };
+        Recovery { time, errors_end }
+    }
 
-        let errors_end = self.errors_end(errors);
+    fn recovery_time(self, signals: &[Signal], trials: &CaseTrials) -> Estimate {
         let elapsed = self.slowest(signals.iter(), None);
-        let mut time = Estimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
-        if elapsed == Duration::MAX || errors_end.is_none() {
-            time.value = f64::INFINITY;
-            time.interval = Some((calm.as_secs_f64(), f64::INFINITY));
-        } else {
-            let replicates: Vec<f64> = (0..errors.batches.len())
-                .map(|omitted| {
-                    self.slowest(signals.iter(), Some(omitted))
-                        .min(calm)
-                        .as_secs_f64()
-                })
-                .collect();
-            let resolution = self
-                .grid
-                .bin_width(self.grid.bin_at(start + elapsed))
-                .as_secs_f64();
-            let margin =
-                jackknife_margin(&replicates, trials.analyses).map(|margin| margin + resolution);
-            time.interval =
-                margin.map(|margin| ((time.value - margin).max(0.0), time.value + margin));
+        if elapsed == Duration::MAX {
+            return self.unfinished(trials);
         }
 
-        Recovery { time, errors_end }
+        let start = self.episode.active.end;
+        let calm = self.episode.calm_until.since(start);
+        let replicates: Vec<f64> = (0..signals[0].batches.len())
+            .map(|omitted| {
+                self.slowest(signals.iter(), Some(omitted))
+                    .min(calm)
+                    .as_secs_f64()
+            })
+            .collect();
+        let resolution = self
+            .grid
+            .bin_width(self.grid.bin_at(start + elapsed))
+            .as_secs_f64();
+        let margin =
+            jackknife_margin(&replicates, trials.analyses).map(|margin| margin + resolution);
+
+        let count = trials.trials.len();
+        let mut time = Estimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
+        time.interval = margin.map(|margin| ((time.value - margin).max(0.0), time.value + margin));
+        time
+    }
+
+    /// Returns the time of a recovery that outlasts the calm.
+    fn unfinished(self, trials: &CaseTrials) -> Estimate {
+        let calm = self.episode.calm_until.since(self.episode.active.end);
+        let count = trials.trials.len();
+        let mut time = Estimate::without_interval(f64::INFINITY, count, count as u64);
+        time.interval = Some((calm.as_secs_f64(), f64::INFINITY));
+        time
     }
 
     fn errors_end(self, errors: &Signal) -> Option<Time> {
