@@ -19,6 +19,7 @@ import re
 import shutil
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import screenshots
@@ -157,18 +158,28 @@ def updated(page, binary, folder=ROOT):
 
 def update_pages(binary, writes):
     """Returns the pages that were out of date."""
-    outdated = []
+    # Pages with the same name share a folder, so they must not run at the same time.
+    by_folder = {}
     for path in [*READMES, *sorted((ROOT / "docs/src").rglob("*.md"))]:
-        text = path.read_text()
-        if not re.search("^<!-- (output|published|tables?): ", text, re.M):
-            continue
+        by_folder.setdefault(path.stem, []).append(path)
 
-        new_text = updated(text, binary, empty_folder(path))
-        if new_text != text:
-            outdated.append(path)
-            if writes:
-                path.write_text(new_text)
-    return outdated
+    def update_all(paths):
+        return [path for path in paths if update_page(path, binary, writes)]
+
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        return [path for paths in pool.map(update_all, by_folder.values()) for path in paths]
+
+
+def update_page(path, binary, writes):
+    """Returns whether the page was out of date."""
+    text = path.read_text()
+    if not re.search("^<!-- (output|published|tables?): ", text, re.M):
+        return False
+
+    new_text = updated(text, binary, empty_folder(path))
+    if writes and new_text != text:
+        path.write_text(new_text)
+    return new_text != text
 
 
 def update_charts(writes):

@@ -66,7 +66,9 @@ fn lost_purges_leave_stale_entries() {
     found.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
     found.assert_reads("hit_ratio", "rate", 0.917_431_192_660_550_4);
 
-    let found = by_key(", loss = 1");
+    // With no purge arriving, a warm start would simulate a whole TTL first.
+    let text = purged("200000s", "loss = 1", "2/s", "0.2/s").text();
+    let found = run(&format!("start = 'cold'\n{text}"));
     agrees_but_for("stale", found.read("stale_rate", "rate"), 1.0, 1e-4);
     agrees("purges", found.write("edge_purges", "rate"), 0.2);
 }

@@ -120,6 +120,8 @@ fn without_expiry_purges_make_no_read_staler() {
     one_store()
         .replace("namespace.kv.cache", caches)
         .check(60, |purged| {
+            // In a steady state, entries would be up to an hour old, and some would expire.
+            let purged = purged.with("start = 'cold'");
             let unpurged = purged
                 .without("namespace.kv.cache.edge.purge")
                 .without("namespace.kv.cache.upper.purge");
