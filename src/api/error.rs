@@ -30,8 +30,8 @@ pub enum Error {
         /// Why the first case has no value.
         reason: String,
     },
-    /// A search can't succeed, because no case has a value for one of its thresholds.
-    #[error("the search can't pass `{threshold}`: {reason}")]
+    /// No case can have a value for a threshold.
+    #[error("can't check `{threshold}`: {reason}")]
     Threshold {
         /// The threshold as it is written.
         threshold: String,

@@ -301,7 +301,7 @@ impl FixBench<'_> {
     fn assess(&self, step: &Scenario) -> Result<Assessment, Error> {
         let trials = MemoryTrials::default();
         let mut store = MemoryStore::new(step, &trials, self.threads, self.on_progress);
-        let pipeline = Pipeline::new(step, Execution::Direct, self.threads)?;
+        let pipeline = Pipeline::unchecked(step, Execution::Direct, self.threads)?;
 
         let assessments = pipeline.for_verdicts_only().assess(&mut store)?;
         assessments
@@ -312,7 +312,7 @@ impl FixBench<'_> {
     fn run(&self, scenario: Scenario) -> Result<Results, Error> {
         let trials = MemoryTrials::default();
         let mut store = MemoryStore::new(&scenario, &trials, self.threads, self.on_progress);
-        let pipeline = Pipeline::new(&scenario, Execution::Direct, self.threads)?;
+        let pipeline = Pipeline::unchecked(&scenario, Execution::Direct, self.threads)?;
 
         let allotment = pipeline.allot(&mut store)?;
         if allotment.is_partial {

@@ -3,7 +3,7 @@
 //! Sums and differences saturate, so no delay in a scenario can cause an overflow.
 
 use std::fmt;
-use std::ops::{Add, AddAssign, Sub};
+use std::ops::{Add, AddAssign, Mul, Sub};
 use std::time::Duration as StdDuration;
 
 use serde::{Deserialize, Serialize};
@@ -213,6 +213,15 @@ impl Add for Duration {
 
     fn add(self, other: Duration) -> Duration {
         Duration::from_nanos(self.0 + other.0)
+    }
+}
+
+/// Saturates at [`Duration::MAX`].
+impl Mul<u32> for Duration {
+    type Output = Duration;
+
+    fn mul(self, factor: u32) -> Duration {
+        Duration::from_nanos(self.as_nanos().saturating_mul(factor.into()))
     }
 }
 

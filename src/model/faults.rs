@@ -2,11 +2,15 @@
 
 use std::ops::Range;
 
+use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::{Dist, standard_exponential};
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability, Rate, RngStream, Time};
+
+/// A fault must end after it begins.
+const MIN_DURATION: Duration = Duration::from_nanos(1);
 
 /// A fault that occurs once or repeatedly.
 #[derive(Clone, Debug)]
@@ -92,8 +96,7 @@ pub struct Occurrence {
     pub fault: u16,
     /// When it begins.
     pub from: Time,
-    /// When it ends: at the end of the trial at the latest, so that operations in progress can
-    /// complete. Only a steady state outlasts them.
+    /// When it ends. Every fault is lifted after the last operation, so that the trial can drain.
     pub until: Time,
     /// When other locations detect the fault; at or after `until` if they never do.
     pub detected: Time,
@@ -114,18 +117,8 @@ impl Fault {
         &self,
         index: u16,
         rng_stream: RngStream,
-        trial_end: Time,
         busy: Range<Time>,
     ) -> Vec<Occurrence> {
-        // If a steady state ended at the end of the trial, the last operations would see it heal.
-        let latest_end = match self.schedule {
-            Schedule::Always
-            | Schedule::At {
-                until: Time::NEVER, ..
-            } => busy.end,
-            Schedule::At { .. } | Schedule::Drawn { .. } => trial_end,
-        };
-
         let periods = match &self.schedule {
             Schedule::Always => vec![Range {
                 start: busy.start.earlier_by(Fault::HEAD_START),
@@ -135,9 +128,7 @@ impl Fault {
                 start: *from,
                 end: *until,
             }],
-            Schedule::Drawn { rate, duration } => {
-                draw_periods(*rate, duration, rng_stream, trial_end)
-            }
+            Schedule::Drawn { rate, duration } => draw_periods(*rate, duration, rng_stream, &busy),
         };
 
         periods
@@ -145,23 +136,26 @@ impl Fault {
             .map(|period| Occurrence {
                 fault: index,
                 from: period.start,
-                until: period.end.min(latest_end),
+                until: period.end.min(busy.end),
                 detected: period.start + self.detection_time,
             })
             .collect()
     }
 }
 
-/// Draws the periods of a random fault that begin before the end of the trial. The gaps between
+/// Draws the periods of a random fault that overlap the `busy` time. The gaps between
 /// periods are exponentially distributed.
 fn draw_periods(
     rate: Rate,
     duration: &Dist<Duration>,
     rng_stream: RngStream,
-    trial_end: Time,
+    busy: &Range<Time>,
 ) -> Vec<Range<Time>> {
-    /// A fault must end after it begins.
-    const MIN_DURATION: Duration = Duration::from_nanos(1);
+    /// The process starts between one and two times this many cycles before time zero. By then, it's
+    /// as likely to be active as at any later time.
+    const LEAD_CYCLES: f64 = 100.0;
+    /// Thirty years, which keeps all times in range.
+    const MAX_LEAD_NANOS: f64 = 1e18;
 
     let per_second = rate.as_per_second();
     if per_second == 0.0 {
@@ -169,19 +163,55 @@ fn draw_periods(
     }
 
     let mut rng = rng_stream.rng();
-    let mut periods = Vec::new();
-    let mut inactive_since = Time::ZERO;
+
+    // The start doesn't depend on `busy`, so cases with different warm-ups get the same faults.
+    let lead = (LEAD_CYCLES * (1e9 / per_second + duration.mean())).min(MAX_LEAD_NANOS);
+    let mut inactive_since =
+        Time::ZERO.earlier_by(Duration::from_nanos_f64(lead * rng.random_range(1.0..2.0)));
+
+    let mut periods = draw_earlier_periods(
+        per_second,
+        duration,
+        rng_stream.named("earlier"),
+        busy.start..inactive_since,
+    );
     loop {
         let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Duration::from_nanos_f64(gap_seconds * 1e9);
-        if start >= trial_end {
+
+        // Validation limits the occurrences in the measured time, but not those in a long cooldown.
+        if start >= busy.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {
             return periods;
         }
 
         let end = start + duration.sample(&mut rng).max(MIN_DURATION);
-        periods.push(start..end);
+        if end > busy.start {
+            periods.push(start..end);
+        }
         inactive_since = end;
     }
+}
+
+/// Fills a long warm-up with periods, drawing backward from one that ends at `times.end`.
+fn draw_earlier_periods(
+    per_second: f64,
+    duration: &Dist<Duration>,
+    rng_stream: RngStream,
+    times: Range<Time>,
+) -> Vec<Range<Time>> {
+    let mut rng = rng_stream.rng();
+    let mut periods = Vec::new();
+    let mut end = times.end;
+    while end > times.start && (periods.len() as f64) < Fault::MAX_OCCURRENCES {
+        let start = end.earlier_by(duration.sample(&mut rng).max(MIN_DURATION));
+        periods.push(start..end);
+        end = start.earlier_by(Duration::from_nanos_f64(
+            1e9 * standard_exponential(&mut rng) / per_second,
+        ));
+    }
+
+    periods.reverse();
+    periods
 }
 
 /// What happens while a fault is active.

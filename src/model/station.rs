@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::value::{I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
-use edgelag_base::dist::Dist;
+use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
 edgelag_base::named! {
@@ -205,7 +205,67 @@ pub struct StationSpec {
     pub queue: Option<u32>,
 }
 
+/// A rare, long service time that dominates a station's queue waits.
+#[derive(Clone, Copy, Debug)]
+pub struct Stall {
+    pub kind: ServiceKind,
+    pub seconds: f64,
+    /// The mean number of requests of that kind per stall.
+    pub requests: f64,
+}
+
+impl Stall {
+    /// Finds the service time above which half of the given moment lies, if it's rare.
+    fn find(kind: ServiceKind, service: &Dist<Duration>, moment: i32) -> Option<Stall> {
+        /// Any run sees enough of a service time that is more frequent than this.
+        const MAX_PROBABILITY: f64 = 1e-3;
+        /// The far tail is ignored as long as it makes up less than this fraction of all work.
+        const NEGLIGIBLE_WORK: f64 = 1e-3;
+
+        let mut points = service.discretized();
+        let total_work: f64 = points
+            .iter()
+            .map(|point| point.probability * point.value)
+            .sum();
+        let mut work = 0.0;
+        points.retain(|point| {
+            work += point.probability * point.value;
+            work >= NEGLIGIBLE_WORK * total_work
+        });
+
+        let effect = |point: &PointMass| point.probability * point.value.powi(moment);
+        let mut remaining = points.iter().map(effect).sum::<f64>() / 2.0;
+        let mut probability = 0.0;
+        let median = points.iter().find(|point| {
+            probability += point.probability;
+            remaining -= effect(point);
+            remaining < 0.0
+        })?;
+        (probability < MAX_PROBABILITY).then(|| Stall {
+            kind,
+            seconds: median.value / 1e9,
+            requests: 1.0 / probability,
+        })
+    }
+}
+
 impl StationSpec {
+    /// Returns the rarest stall that a run must see before it can judge this station.
+    ///
+    /// With few servers, one slow request holds up the others, and waits grow with the second
+    /// moment of the service time (the Pollaczek–Khinchine formula). With many, its mean matters.
+    pub fn stall(&self) -> Option<Stall> {
+        const FEW_SERVERS: u32 = 4;
+
+        let is_small = self.servers.is_some_and(|servers| servers <= FEW_SERVERS);
+        let moment = if is_small { 2 } else { 1 };
+        ServiceKind::ALL
+            .into_iter()
+            .filter_map(|kind| Stall::find(kind, self.service.of(kind)?, moment))
+            // Of equally rare ones, this picks the first and most frequent kind of work.
+            .min_by(|a, b| b.requests.total_cmp(&a.requests))
+    }
+
     /// Whether it can do work for a namespace.
     pub fn serves(&self, namespace: NamespaceIx) -> bool {
         match self.owner {

@@ -16,7 +16,7 @@ mod sizing;
 mod start;
 mod work;
 
-pub use run::{Refusal, RunOptions, RunPlan, Sampling};
+pub use run::{Refusal, RunOptions, RunPlan, Sampling, affordable_trials};
 pub use sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
 pub use sizing::{
     IncidentTimes, Times, UNLIMITED_DURATION, choose_duration, has_timeline, needed_warmup,

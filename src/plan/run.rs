@@ -6,14 +6,11 @@ use edgelag_model::case::{Case, Rounds, Sample, SamplingObstacle};
 
 use crate::sampling::queues::queues_look_known;
 use crate::sampling::{self, DEFAULT_OPERATIONS, SAMPLED_ABOVE, SAMPLED_OPERATIONS};
-use crate::sizing::{MAX_OPERATIONS, is_sampled_early};
-use crate::work::estimate_events;
+use crate::sizing::{MAX_OPERATIONS, has_timeline, is_sampled_early};
+use crate::work::{counted_work, estimate_events};
 
 /// The events that a case may take at `effort = 1`: about 20 CPU seconds.
 const BUDGET: f64 = 1.5e8;
-
-/// The first round of a case may take at most this many budgets.
-const MAX_OVERDRAFT: f64 = 10.0;
 
 /// The part of the budget that the first round takes, so that easy questions finish soon.
 const FIRST_SHARE: f64 = 1.0 / 32.0;
@@ -21,6 +18,9 @@ const FIRST_SHARE: f64 = 1.0 / 32.0;
 /// The limits of the number of trials in the first round.
 const MIN_FIRST_TRIALS: f64 = 4.0;
 const MAX_FIRST_TRIALS: f64 = 10.0;
+
+/// If most trials have no write that matters, many small ones say more than a few large ones.
+const SCARCE_WRITES_SCALE: f64 = 0.15;
 
 /// What the user has decided about the size of a run.
 #[derive(Clone, Copy, Debug)]
@@ -81,7 +81,7 @@ impl RunPlan {
         let affordable = BUDGET / events;
         let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS) as u32;
 
-        let effort = f64::from(first) * events / (MAX_OVERDRAFT * BUDGET);
+        let effort = f64::from(first) * events / (max_overdraft(case) * BUDGET);
         if options.is_self_sized && effort > options.effort.max(1.0) {
             return Err(Refusal::OverBudget {
                 needed_effort: effort.ceil(),
@@ -110,7 +110,12 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
         },
         Sampling::Automatic => {
             let (sampled_above, operations) = if options.is_self_sized && is_sampled_early(case) {
-                (MAX_OPERATIONS, SAMPLED_OPERATIONS)
+                let scale = if has_scarce_writes(case) {
+                    SCARCE_WRITES_SCALE
+                } else {
+                    1.0
+                };
+                (scale * MAX_OPERATIONS, scale * SAMPLED_OPERATIONS)
             } else {
                 (largest_full_trial(case, options), DEFAULT_OPERATIONS)
             };
@@ -122,8 +127,6 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
 
 /// The operations above which a case is sampled, although simulating all keys would tell more.
 fn largest_full_trial(case: &Case, options: RunOptions) -> f64 {
-    /// The first round of such trials takes about one budget.
-    const WITHIN_BUDGET: f64 = 5e6;
     /// This many are worth the wait if a sample would leave most metrics inconclusive.
     const LAST_RESORT: f64 = 2e7;
 
@@ -131,10 +134,41 @@ fn largest_full_trial(case: &Case, options: RunOptions) -> f64 {
         return SAMPLED_ABOVE;
     }
 
+    // The trial size at which the first round takes this many budgets.
+    let within_budgets = |budgets: f64| {
+        budgets * BUDGET * case.operations() / (MIN_FIRST_TRIALS * estimate_events(case, None))
+    };
+
     let effort = options.effort.max(1.0);
     match (queues_look_known(case), options.is_self_sized) {
-        (true, true) => effort * WITHIN_BUDGET,
+        (true, true) => effort * within_budgets(0.5),
         (true, false) => effort * SAMPLED_ABOVE,
-        (false, _) => effort * LAST_RESORT,
+        (false, true) => effort * LAST_RESORT.min(within_budgets(max_overdraft(case))),
+        (false, false) => effort * LAST_RESORT,
+    }
+}
+
+/// Returns true if an incident fixes the trial length, and that has hardly any writes.
+fn has_scarce_writes(case: &Case) -> bool {
+    const FEW_WRITES: f64 = 5.0;
+
+    let mut rates = case
+        .namespace_indices()
+        .filter_map(|index| case.effective_write_rate(index));
+    case.has_incidents() && rates.any(|rate| rate * case.duration.as_secs_f64() < FEW_WRITES)
+}
+
+/// Returns how many trials fit into the default budget, if each one handles this many events.
+pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
+    BUDGET / counted_work(case, events_per_trial)
+}
+
+/// Returns how many budgets a case's first round may take. Queues under changing load get more,
+/// because a sample can't reproduce them.
+fn max_overdraft(case: &Case) -> f64 {
+    if has_timeline(case) && !case.resources().is_empty() {
+        10.0
+    } else {
+        2.0
     }
 }

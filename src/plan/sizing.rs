@@ -6,17 +6,19 @@
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, Population};
-use edgelag_model::faults::Schedule;
+use edgelag_model::faults::{Fault, Schedule};
+use edgelag_model::station::StationSpec;
 
-use crate::sampling::SAMPLED_ABOVE;
+use crate::sampling::least_operations;
 use crate::sampling::queues::queues_look_known;
 use crate::start::{MAX_SETTLING_TIME, backlog_factor, time_scale, warmup_of_traces};
 
 /// A trial with fewer operations would spend most of its time on being set up and saved.
 const MIN_OPERATIONS: f64 = 15_000.0;
 
-/// The writes and random faults that a trial should have, so that trials resemble one another.
-const WANTED_WRITES: f64 = 20.0;
+/// The operations of each kind and the random faults that a trial should have, so that trials
+/// resemble one another.
+const WANTED_OPERATIONS: f64 = 20.0;
 const WANTED_FAULTS: f64 = 3.0;
 
 /// The clients of a closed loop all start at once. After this many requests each, that is
@@ -113,31 +115,70 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     let loops = case.closed_loops();
     let of_loops = (MIN_CYCLES * loops.longest_response).min(MAX_OPERATIONS / loops.highest_rate);
 
+    let stalls = case.stations.iter().filter_map(StationSpec::stall);
+    let operations = stalls
+        .map(|stall| stall.requests.min(MAX_OPERATIONS))
+        .fold(MIN_OPERATIONS, f64::max);
+
     // Measuring for less than the time scale would waste most of the work on settling.
-    let shortest = scale.max(MIN_OPERATIONS / rate).max(of_loops).max(1.0);
-    let mut wanted = shortest;
-    for index in case.namespace_indices() {
-        if let Some(writes) = case.effective_write_rate(index) {
-            wanted = wanted.max(WANTED_WRITES / writes);
+    let shortest = scale.max(operations / rate).max(of_loops).max(1.0);
+
+    let mut wanted = time_for_rare_events(case).min(longest_seconds(case));
+    if !is_sampled_early(case) {
+        wanted = wanted.min(MAX_OPERATIONS / rate);
+    } else if !case.may_sample_time() {
+        // The work of such a sample still grows with the duration.
+        while wanted > shortest.max(MAX_OPERATIONS / rate)
+            && least_operations(case, wanted) > MAX_OPERATIONS
+        {
+            wanted /= 2.0;
         }
     }
+    wanted.max(shortest).min(longest_seconds(case))
+}
+
+/// Returns the seconds in which every namespace, flow, and random fault has enough events.
+fn time_for_rare_events(case: &Case) -> f64 {
+    let mut rates = Vec::new();
+    for index in case.namespace_indices() {
+        rates.push(case.clients(index).map(Population::reads_per_second).sum());
+        rates.push(
+            case.effective_write_rate(index)
+                .unwrap_or(case.write_rate(index)),
+        );
+    }
+    for flow in case.flows.iter().filter(|flow| flow.has_reads()) {
+        rates.push(case.populations[flow.steps[0].population].operations_per_second());
+    }
+    let slowest = rates
+        .into_iter()
+        .filter(|&rate| rate > 0.0)
+        .fold(f64::INFINITY, f64::min);
+
+    let mut seconds = WANTED_OPERATIONS / slowest;
+
     for fault in &case.faults {
         if let Schedule::Drawn { rate, duration } = &fault.schedule {
             let cycle = 1.0 / rate.as_per_second() + duration.median().as_secs_f64();
-            wanted = wanted.max(WANTED_FAULTS * cycle);
+            seconds = seconds.max(WANTED_FAULTS * cycle);
         }
     }
 
-    if !is_sampled_early(case) {
-        wanted = wanted.min(shortest.max(MAX_OPERATIONS / rate));
-    } else if !case.may_sample_time() {
-        // The work of such a sample still grows with the duration.
-        wanted = wanted.min(shortest.max(SAMPLED_ABOVE / rate));
-    }
-    wanted.min(MAX_SETTLING_TIME.as_secs_f64())
+    seconds
 }
 
-/// Whether a sample is used as soon as it saves work. With queues, quotas and faults, simulating
+/// Returns the longest trial in which no random fault exceeds its limit, even after rounding up.
+fn longest_seconds(case: &Case) -> f64 {
+    let mut seconds = MAX_SETTLING_TIME.as_secs_f64();
+    for fault in &case.faults {
+        if let Schedule::Drawn { rate, .. } = &fault.schedule {
+            seconds = seconds.min(0.25 * Fault::MAX_OCCURRENCES / rate.as_per_second());
+        }
+    }
+    seconds
+}
+
+/// Whether a sample is used as soon as it saves work. With queues and quotas, simulating
 /// all keys tells more, unless that would meet hardly any write.
 pub(crate) fn is_sampled_early(case: &Case) -> bool {
     let rate: f64 = case
@@ -152,8 +193,7 @@ pub(crate) fn is_sampled_early(case: &Case) -> bool {
         writes.any(|writes| writes * MAX_OPERATIONS < rate)
     };
 
-    case.faults.is_empty()
-        && case.sampling_obstacle().is_none()
+    case.sampling_obstacle().is_none()
         && (case.resources().is_empty() || (has_rare_writes() && queues_look_known(case)))
 }
 

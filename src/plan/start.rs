@@ -3,16 +3,20 @@
 //! The clients of a namespace start before time zero, and nothing is measured until then. This
 //! is the namespace's *settling time*, after which its caches, values, replicas, flows and
 //! queues no longer show how they started. It does not depend on the duration.
+//!
+//! Clients also continue past the measured time, for a *cooldown*. Otherwise the last retries would
+//! find idle servers, and the last updates would have no other writers to conflict with.
 
 use std::collections::BTreeMap;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Case, KeyMix, Namespace, Population, Stream};
+use edgelag_model::case::{Case, Delays, KeyMix, Namespace, Population, Stream};
+use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
-use edgelag_model::station::StationSpec;
+use edgelag_model::station::{StationOwner, StationSpec};
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
 use crate::offered_load::{FULL_LOAD, estimate_loads};
@@ -29,9 +33,6 @@ const MAX_FIRST_READS: f64 = 1e-6;
 /// An estimated number of requests is too large by at most this factor.
 const SEARCH_STEP: f64 = 1.25;
 
-/// One of this many random expiries or delays may be longer than the settling time.
-const RARE_DRAWS: f64 = 1_000.0;
-
 /// After this many mean times between events, less than 1% of a start is left.
 const RELAXATION_TIMES: f64 = 5.0;
 
@@ -39,13 +40,16 @@ const RELAXATION_TIMES: f64 = 5.0;
 /// them.
 const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 
+/// The warm-up covers stalls of up to this many mean service times.
+const MAX_STALL_SERVICES: f64 = 1e5;
+
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
 pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_400 * 1_000_000_000);
 
 /// The state in which a case's trials start.
 #[derive(Debug)]
 pub struct StartPlan {
-    /// Indexed by namespace. Empty for a cold start.
+    /// Indexed by namespace.
     namespaces: Vec<NamespaceStart>,
     /// See [`Case::queues_begin`].
     queues_begin: Time,
@@ -55,6 +59,7 @@ pub struct StartPlan {
 struct NamespaceStart {
     /// When its clients start, at or before time zero.
     begins: Time,
+    cooldown: Duration,
     /// `None` if no write expires.
     initial_values: Option<InitialValues>,
     exhausted: ExhaustedLimits,
@@ -73,23 +78,32 @@ impl StartPlan {
     /// Plans the start of a case that has no start plan applied yet.
     pub fn new(case: &Case) -> StartPlan {
         let mut plan = StartPlan {
-            namespaces: Vec::new(),
+            namespaces: case
+                .namespace_indices()
+                .map(|index| NamespaceStart::new(case, index))
+                .collect(),
             queues_begin: Time::MIN,
         };
-        if case.starts_cold {
-            return plan;
+
+        let competing: Vec<NamespaceIx> = case
+            .namespace_indices()
+            .filter(|&index| shares_resources(case, index))
+            .collect();
+        let longest = competing
+            .iter()
+            .map(|&index| plan.namespaces[index].cooldown)
+            .max()
+            .unwrap_or_default();
+        for index in competing {
+            plan.namespaces[index].cooldown = longest;
         }
 
-        plan.namespaces = case
-            .namespace_indices()
-            .map(|index| NamespaceStart::new(case, index))
-            .collect();
         // Each pass carries the earliest start one namespace further along a chain.
         while begin_with_partners(case, &mut plan.namespaces) {}
 
         // Empty caches would flood the servers, whose backlog can outlast the settling time or
         // start a retry storm. Closed loops can't flood them, but would race ahead without queues.
-        if case.has_queues() && case.closed_loop_clients().next().is_none() {
+        if !case.starts_cold && case.has_queues() && case.closed_loop_clients().next().is_none() {
             let filled = case
                 .namespace_indices()
                 .filter(|&index| {
@@ -106,6 +120,7 @@ impl StartPlan {
         case.queues_begin = self.queues_begin;
         for (namespace, start) in case.namespaces.iter_mut().zip(self.namespaces) {
             namespace.begins = start.begins;
+            namespace.cooldown = start.cooldown;
             namespace.exhausted = start.exhausted;
             if let Some(values) = start.initial_values {
                 namespace
@@ -118,15 +133,18 @@ impl StartPlan {
 
 impl NamespaceStart {
     fn new(case: &Case, index: NamespaceIx) -> NamespaceStart {
-        if !can_start_early(case, index) {
+        let cooldown = cooldown(case, index);
+        if case.starts_cold || !can_start_early(case, index) {
             return NamespaceStart {
                 begins: Time::ZERO,
+                cooldown,
                 initial_values: None,
                 exhausted: ExhaustedLimits::default(),
             };
         }
         NamespaceStart {
             begins: Time::ZERO.earlier_by(settling_time(case, index)),
+            cooldown,
             initial_values: initial_values(case, index),
             exhausted: exhausted_limits(case, index),
         }
@@ -182,7 +200,8 @@ fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
     count - share_without * (count - after_misses).max(0.0)
 }
 
-/// Lets namespaces begin as early as others need them. Returns whether any begin has moved.
+/// Extends each namespace's traffic to cover the namespaces that depend on it. Returns true if
+/// anything changed.
 fn begin_with_partners(case: &Case, starts: &mut [NamespaceStart]) -> bool {
     // Pairs of a namespace and another one that must have begun by then.
     let mut needs = Vec::new();
@@ -200,24 +219,15 @@ fn begin_with_partners(case: &Case, starts: &mut [NamespaceStart]) -> bool {
 
     let mut has_moved = false;
     for (namespace, needed) in needs {
-        let begins = starts[namespace].begins;
-        if begins < starts[needed].begins {
-            starts[needed].begins = begins;
-            has_moved = true;
-        }
+        let NamespaceStart {
+            begins, cooldown, ..
+        } = starts[namespace];
+        let needed = &mut starts[needed];
+        has_moved |= begins < needed.begins || cooldown > needed.cooldown;
+        needed.begins = needed.begins.min(begins);
+        needed.cooldown = needed.cooldown.max(cooldown);
     }
     has_moved
-}
-
-/// The settling time after which all namespaces are in the steady state.
-pub(crate) fn longest_settling_time(case: &Case) -> Duration {
-    let early = case
-        .namespace_indices()
-        .filter(|&it| can_start_early(case, it));
-    early
-        .map(|it| settling_time(case, it))
-        .max()
-        .unwrap_or_default()
 }
 
 /// The time that the caches of traced namespaces need to fill. A trace has no operations before
@@ -230,47 +240,123 @@ pub(crate) fn warmup_of_traces(case: &Case) -> Duration {
     lifetimes.max().unwrap_or_default()
 }
 
-/// How long before time zero the clients of a namespace start.
+/// Returns how long before time zero a namespace's clients start.
 fn settling_time(case: &Case, index: NamespaceIx) -> Duration {
-    let expiries = case.writers(index).filter_map(|writers| {
-        let expiry = writers.expires.as_ref()?.rare(RARE_DRAWS);
-        // When a miss comes depends on the value before it.
-        Some(
-            writers
-                .fills_misses_of
-                .map_or(expiry, |_| expiry + expiry + expiry),
-        )
-    });
-    let of_data = cache_settling_time(case, index)
-        + store_settling_time(case, index)
-        + expiries.max().unwrap_or_default();
-    let of_traffic = longest_wait_of_flows(case, index) + queue_settling_time(case);
+    let uncovered = (Time::ZERO + traffic_settling_time(case, index))
+        .max(case.warmup)
+        .since(case.warmup);
+    (data_settling_time(case, index) + unless_negligible(case, uncovered)).min(MAX_SETTLING_TIME)
+}
 
-    let settling_time = of_data + unless_negligible(case, of_traffic);
-    if settling_time == Duration::ZERO {
+/// Returns how long a namespace's past affects its results.
+pub(crate) fn memory(case: &Case, index: NamespaceIx) -> Duration {
+    if !can_start_early(case, index) {
+        return Duration::ZERO;
+    }
+
+    (data_settling_time(case, index) + traffic_settling_time(case, index)).min(MAX_SETTLING_TIME)
+}
+
+/// Returns the time until all steps and retries arrive at their full rate, and queues have adjusted.
+fn traffic_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    // An update conflicts with the puts of updates that started a whole think time before it.
+    let has_think_time = case.clients(index).any(|clients| clients.think.is_some());
+    let generations = if has_think_time { 2 } else { 1 };
+    Delays::planned(case, index).operation * generations + queue_settling_time(case)
+}
+
+/// Returns how long a namespace's clients continue after the measured time.
+fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
+    if !can_start_early(case, index) {
+        return Duration::ZERO;
+    }
+
+    // An update can be overwritten for as long as others may read the value before it.
+    let mut time = Delays::planned(case, index).operation;
+    let has_updates = case
+        .clients(index)
+        .any(|clients| clients.mix.share(OpKind::Update) > 0.0);
+    if has_updates && matches!(case.namespaces[index].updates, UpdatesSpec::ReadThenWrite) {
+        let staleness = cache_settling_time(case, index) + replication_time(case, index);
+        time += staleness
+            .min(time_to_rewrite(case, index))
+            .min(case.duration.since(Time::ZERO));
+    }
+    unless_negligible(case, time).min(MAX_SETTLING_TIME)
+}
+
+/// Returns the time after which caches, replicas, and sessions no longer show how they started.
+fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let Delays {
+        clock_skew,
+        pin,
+        mut expiry,
+        random_fault,
+        // `cache_settling_time` and `store_settling_time` cover these.
+        replication: _,
+        change_stream: _,
+        purge: _,
+        purge_repeat: _,
+        // `traffic_settling_time` covers these.
+        operation: _,
+        timeout: _,
+        replica_service: _,
+        cache_service: _,
+        // Drifting clocks have no steady state.
+        clock_drift: _,
+    } = Delays::planned(case, index);
+
+    if let Some(first) = case.streams_into(index).last() {
+        expiry = Delays::planned(case, first.source).expiry;
+    }
+    // When a miss comes depends on the value before it.
+    if case
+        .writers(index)
+        .any(|writers| writers.fills_misses_of.is_some())
+    {
+        expiry = expiry * 3;
+    }
+
+    let mut time = cache_settling_time(case, index)
+        + store_settling_time(case, index)
+        + clock_skew
+        + pin
+        + expiry;
+
+    // A fault that's in progress at time zero must have struck a system in its steady state.
+    if !case.is_never_stale(index) {
+        time += unless_negligible(case, random_fault);
+    }
+    if time == Duration::ZERO {
         return Duration::ZERO;
     }
 
     // A trial that is shorter than this has no such delays.
     let of_network = LAG_SETTLING_TIME.min(case.duration.since(Time::ZERO));
-    (settling_time + longest_stale_if_error(case, index) + of_network).min(MAX_SETTLING_TIME)
+    time + longest_stale_if_error(case, index) + of_network
+}
+
+/// Returns how long writes take to reach a namespace's replicas, including any change streams.
+fn replication_time(case: &Case, index: NamespaceIx) -> Duration {
+    let mut time = Duration::ZERO;
+    for index in case
+        .streams_into(index)
+        .map(|stream| stream.source)
+        .chain([index])
+    {
+        let Namespace {
+            policy, placement, ..
+        } = &case.namespaces[index];
+        let delays = Delays::planned(case, index);
+        let typical = policy.typical_lag(placement.count(), MAX_SETTLING_TIME);
+        time += delays.change_stream + typical.max(delays.replication.unwrap_or_default());
+    }
+    time
 }
 
 /// The time after which the replicas of a namespace no longer show that they started alike.
 fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
-    let lag_of = |index: NamespaceIx| {
-        let Namespace {
-            policy, placement, ..
-        } = &case.namespaces[index];
-        let typical = policy.typical_lag(placement.count(), MAX_SETTLING_TIME);
-        typical + policy.age_of_reads().unwrap_or_default()
-    };
-
-    let mut time = lag_of(index);
-    for stream in case.streams_into(index) {
-        let lag = stream.lag.as_ref().map(|lag| lag.rare(RARE_DRAWS));
-        time += stream.batch + lag.unwrap_or_default() + lag_of(stream.source);
-    }
+    let mut time = replication_time(case, index);
 
     // What a replica has missed stays old until it is repaired, or written again.
     let namespace = &case.namespaces[index];
@@ -280,7 +366,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         namespace.policy.time_to_repair()
     };
     if !case.is_never_stale(index) {
-        time += until_repair.min(time_to_rewrite(case, index));
+        time = time.max(until_repair.min(time_to_rewrite(case, index)));
     }
 
     // Even a bucket for one write remembers the last few.
@@ -291,10 +377,11 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         }
     }
 
-    let of_quota = quota_loads(case, index)
-        .iter()
-        .map(QuotaLoad::settling_time)
-        .max();
+    let loads = quota_loads(case, index);
+    if loads.iter().any(QuotaLoad::starts_empty) {
+        time += Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * backoff_seconds(case, index));
+    }
+    let of_quota = loads.iter().map(QuotaLoad::settling_time).max();
     time + of_quota.unwrap_or_default()
 }
 
@@ -324,11 +411,10 @@ fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
 
 /// The longest time for which the past of a case matters.
 pub(crate) fn time_scale(case: &Case) -> Duration {
-    let flows = case
-        .namespace_indices()
-        .map(|it| longest_wait_of_flows(case, it));
-    let of_traffic = flows.max().unwrap_or_default() + queue_settling_time(case);
-    longest_settling_time(case).max(of_traffic)
+    case.namespace_indices()
+        .map(|index| memory(case, index))
+        .max()
+        .unwrap_or_default()
 }
 
 /// The time that the slowest queue needs to reach its steady length.
@@ -349,11 +435,38 @@ fn queue_settling_time(case: &Case) -> Duration {
             .queue
             .map(|slots| f64::from(slots) * service / (servers * distance));
         if let Some(time) = to_relax.into_iter().chain(to_fill).reduce(f64::min) {
-            longest = longest.max(time).max(service);
+            // A heavy tail has stalls of any length, but no trial can afford to wait them out.
+            let affordable = (MAX_STALL_SERVICES * service).min(case.duration.as_secs_f64());
+            let stall = station
+                .stall()
+                .map_or(0.0, |stall| stall.seconds.min(affordable));
+            longest = longest.max(time).max(service).max(stall);
+        }
+
+        // Clients that are backing off act as a much longer queue, which must fill up, too.
+        if utilization >= FULL_LOAD && station.queue.is_some() {
+            let served = case
+                .namespace_indices()
+                .filter(|&index| station.serves(index));
+            longest = served
+                .map(|index| backoff_seconds(case, index))
+                .fold(longest, f64::max);
         }
     }
     let of_servers = Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
     of_servers.max(time_behind_caches(case))
+}
+
+/// Returns the mean time that a request which keeps failing spends between its attempts.
+fn backoff_seconds(case: &Case, index: NamespaceIx) -> f64 {
+    case.clients(index)
+        .filter_map(|clients| clients.retries)
+        .map(|rule| {
+            (0..rule.retries)
+                .map(|earlier| rule.mean_backoff_nanos(earlier) / 1e9)
+                .sum()
+        })
+        .fold(0.0, f64::max)
 }
 
 /// The steady load on one limit of a quota.
@@ -476,38 +589,19 @@ fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
     pools.collect()
 }
 
-/// The part of a settling time that the warm-up does not cover.
+/// Returns zero instead of a time that is too short to affect the results.
 ///
 /// A different settling time changes a trial's arrivals. So negligible times get none, and cases
 /// that differ only in them still compare the same operations.
-fn unless_negligible(case: &Case, settling_time: Duration) -> Duration {
+fn unless_negligible(case: &Case, time: Duration) -> Duration {
     /// The share of the measured time that may be unsettled.
     const NEGLIGIBLE_SHARE: f64 = 0.01;
 
-    let uncovered = (Time::ZERO + settling_time)
-        .max(case.warmup)
-        .since(case.warmup);
     let measured = case.duration.since(case.warmup);
-    if uncovered.as_secs_f64() <= NEGLIGIBLE_SHARE * measured.as_secs_f64() {
+    if time.as_secs_f64() <= NEGLIGIBLE_SHARE * measured.as_secs_f64() {
         return Duration::ZERO;
     }
-    uncovered
-}
-
-/// How long flows usually wait before their last step in a namespace. Its traffic is complete only
-/// that long after the first flows have begun.
-fn longest_wait_of_flows(case: &Case, index: NamespaceIx) -> Duration {
-    let mut longest = Duration::ZERO;
-    for flow in &case.flows {
-        let mut waited = Duration::ZERO;
-        for step in &flow.steps {
-            waited += step.after.as_ref().map_or(Duration::ZERO, Dist::median);
-            if step.namespace == index {
-                longest = longest.max(waited);
-            }
-        }
-    }
-    longest
+    time
 }
 
 /// Whether a namespace has clients that can start before time zero. Clients that replay a trace
@@ -533,11 +627,11 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    namespace
-        .lifetimes()
-        .map(|tier| tier.extra_on_error)
-        .max()
-        .unwrap_or_default()
+    // Once every key has an entry to fall back on, a longer window changes nothing.
+    match namespace.lifetimes().map(|tier| tier.extra_on_error).max() {
+        None | Some(Duration::ZERO) => Duration::ZERO,
+        Some(window) => window.min(time_to_fill(case, index, cache_turnover_time(case, index))),
+    }
 }
 
 /// The time after which the caches of a namespace no longer show that they started empty.
@@ -548,7 +642,7 @@ fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     }
 
     // However slowly a cache fills, each of its entries has expired twice after two lifetimes.
-    let lifetime = longest_lifetime(namespace);
+    let lifetime = used_lifetime(case, index);
     let turnover = cache_turnover_time(case, index);
     let by_expiry = turnover.clamp(lifetime, lifetime + lifetime);
 
@@ -568,13 +662,11 @@ fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
 
     let mut by_traffic = time_to_fill(case, index, turnover).max(time_to_rewrite(case, index));
     for tier in namespace.tiers() {
-        let timers = tier.refresh_every.into_iter().chain(tier.sliding_ttl);
-        let purge = tier.purge.as_ref().map(|purge| {
-            let delay = purge.delay.as_ref().map(|delay| delay.rare(RARE_DRAWS));
-            purge.batch + delay.unwrap_or_default() + purge.repeat_after.unwrap_or_default()
-        });
-        by_traffic += timers.chain(purge).max().unwrap_or_default();
+        by_traffic += tier.refresh_every.max(tier.sliding_ttl).unwrap_or_default();
     }
+    let delays = Delays::planned(case, index);
+    by_traffic += delays.purge + delays.purge_repeat;
+
     // A value that stays is noticed only once the versions that it refers to are gone.
     let steps = case.flows.iter().flat_map(|flow| &flow.steps);
     if keeps_old_values {
@@ -661,6 +753,32 @@ fn longest_lifetime(namespace: &Namespace) -> Duration {
     lifetime
 }
 
+/// Like [`longest_lifetime`], but ends each revalidation window at the key's next read. A key that
+/// is read every 2 seconds never uses a window of 30 days.
+fn used_lifetime(case: &Case, index: NamespaceIx) -> Duration {
+    let namespace = &case.namespaces[index];
+    let lifetime = longest_lifetime(namespace);
+    if lifetime == Duration::MAX
+        || namespace
+            .tiers()
+            .all(|tier| tier.stale_while_revalidate == Duration::ZERO)
+    {
+        return lifetime;
+    }
+
+    let mut until_request = time_to_fill(case, index, cache_turnover_time(case, index));
+    let mut used = Duration::ZERO;
+    for tier in namespace.tiers() {
+        let window = tier.stale_while_revalidate;
+        let fresh = tier.lifetimes().max_added - window;
+        used += fresh + window.min(until_request);
+
+        // The next tier gets no requests while this one is fresh.
+        until_request += tier.lifetimes().max_fresh;
+    }
+    used
+}
+
 /// The time that the slowest edge cache needs to replace its contents [`TURNOVERS`] times. Caches
 /// that can hold all keys do not count.
 ///
@@ -724,4 +842,26 @@ fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> 
         .filter(|stream| stream.location == location && stream.peak.is_none())
         .map(Stream::gets_per_second)
         .sum()
+}
+
+/// Returns true if a namespace competes with others for a location's servers, link, or cache space.
+fn shares_resources(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let shared_servers: Vec<LocationIx> = case
+        .limited_stations()
+        .map(|(station, _)| &case.stations[station])
+        .filter(|station| station.owner == StationOwner::Site)
+        .map(|station| station.at)
+        .collect();
+
+    let clients = case.clients(index).flat_map(|clients| &clients.at);
+    let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
+    clients
+        .chain(uppers)
+        .chain(&namespace.placement.at)
+        .any(|at| {
+            shared_servers.contains(at)
+                || case.bandwidth(*at).is_some()
+                || case.capacities.get(at.index()).is_some_and(Option::is_some)
+        })
 }

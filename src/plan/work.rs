@@ -8,8 +8,6 @@ use edgelag_model::case::{Case, Population, Sample};
 ///
 /// The weights were fitted to CPU times; an event takes about 0.1 µs.
 pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
-    /// Setting up, saving and analyzing the counts of one namespace at one location.
-    const PER_TALLY: f64 = 4_000.0;
     /// A message with the work that it causes.
     const PER_MESSAGE: f64 = 4.0;
 
@@ -31,19 +29,43 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
         2.0
     };
     let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
-    // A sample with queues may need a second pass.
-    let passes = if sample.is_some() && case.has_queues() {
+    let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
+
+    let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
+    passes(case, sample) * per_operation * (simulated + of_closed_loops)
+        + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
+        + overhead(case)
+}
+
+/// Converts the events that a trial really handled to the unit of [`estimate_events`].
+pub(crate) fn counted_work(case: &Case, events: f64) -> f64 {
+    /// Drawing a key and setting up its state.
+    const PER_SAMPLED_KEY: f64 = 20.0;
+
+    // Events take longer in one large queue, and longer still if each needs a weight.
+    let per_pass = match &case.sample {
+        Some(_) => 4.0 * events + PER_SAMPLED_KEY * case.simulated_keys() as f64,
+        None if case.needs_time_order() => 2.0 * events,
+        None => events,
+    };
+    passes(case, case.sample.as_deref()) * per_pass + overhead(case)
+}
+
+/// A sample with queues may need a second pass.
+fn passes(case: &Case, sample: Option<&Sample>) -> f64 {
+    if sample.is_some() && case.has_queues() {
         2.0
     } else {
         1.0
-    };
+    }
+}
 
-    let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
-    let tallies = (case.locations.len() + 1) * case.namespaces.len();
-    let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
-    passes * per_operation * (simulated + of_closed_loops)
-        + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
-        + PER_TALLY * tallies as f64
+/// Returns the work to set up, save, and analyze a trial.
+fn overhead(case: &Case) -> f64 {
+    /// For the counters of one namespace at one location.
+    const PER_TALLY: f64 = 4_000.0;
+
+    PER_TALLY * ((case.locations.len() + 1) * case.namespaces.len()) as f64
 }
 
 /// An upper estimate of the fetches that `refresh_every` causes in a trial of `simulated`

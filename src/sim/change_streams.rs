@@ -127,7 +127,7 @@ impl ChangeStreams {
     pub(crate) fn end(&mut self, context: &mut Context, id: ChangeId, result: Snapshot) {
         let is_resent = result.failure.is_some()
             && self.is_newest(id)
-            && context.now() < context.trial.case.duration;
+            && context.now() < context.trial.case.traffic_end();
         if !is_resent {
             self.waiting.remove(id);
             return;

@@ -329,10 +329,11 @@ impl Event {
             | Event::AtRequester(_)
             | Event::RequestTimeout(_)
             | Event::ComputedRead(_)
+            | Event::ServiceDone(..) => true,
+            // Every thread repeats the faults, and the count must not depend on threads.
+            Event::Fault { .. }
             | Event::Membership(..)
-            | Event::ServiceDone(..)
-            | Event::Fault { .. } => true,
-            Event::Observer(_)
+            | Event::Observer(_)
             | Event::ReplayDue(..)
             | Event::ChangeDue(_)
             | Event::ConnectionsResume { .. } => false,

@@ -216,7 +216,8 @@ impl Context<'_> {
         } = &case.faults[usize::from(fault)].effect
             && let Some(faults) = &mut self.faults
         {
-            let resume = faults.silence_connections(ends, ended, case.duration);
+            let resume =
+                faults.silence_connections(ends, ended, case.traffic_end().max(ended.until));
             self.at(resume, priority::WRITE, Event::ConnectionsResume { fault });
         }
     }

@@ -12,7 +12,7 @@ fn the_summary_states_the_load_on_a_failing_origin() {
     let summary = folder.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(
-        summary.contains("Origin requests: 0.076/s → 18/s"),
+        summary.contains("Origin requests: 0.087/s → 17/s"),
         "{summary}"
     );
     assert!(summary.contains("store returns errors"), "{summary}");

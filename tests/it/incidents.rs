@@ -127,7 +127,7 @@ fn a_failover_leads_with_its_downtime() {
     );
 }
 
-/// 200 writes per second fail for 30 s. Those in the last 200 ms of lag and 28 ms of flight are
+/// 2,000 writes per second fail for 30 s. Those in the last 200 ms of lag and 28 ms of flight are
 /// lost.
 #[test]
 #[ignore = "slow"]
@@ -135,9 +135,14 @@ fn a_comparison_of_failovers_states_downtime_and_lost_writes() {
     let run = Run::named("failover", "");
 
     let downtime = run.line("In both cases, writes are down for 30 s");
-    assert!(downtime.contains(", and 5,"), "{downtime}");
+    assert!(
+        [", and 57,", ", and 58,", ", and 59,", ", and 60,"]
+            .iter()
+            .any(|count| downtime.contains(count)),
+        "{downtime}"
+    );
     let lost = number_after(run.line("no loss seen with sync"), "With async, ");
-    assert!((37.0..=53.0).contains(&lost), "{lost}");
+    assert!((370.0..=530.0).contains(&lost), "{lost}");
 }
 
 /// One fetch reaches the server 30 ms into the 50 ms burst, and keeps it busy for the rest.

@@ -1,5 +1,7 @@
 //! Runs that choose their own warm-up, duration and trials.
 
+mod short_runs;
+
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{Folder, interrupted};
@@ -151,7 +153,7 @@ fn a_close_call_spends_the_budget_and_asks_for_more_effort() {
         first_line.starts_with("  INCONCLUSIVE: stale reads 15."),
         "{summary}"
     );
-    assert!(first_line.ends_with("try --effort 0.2"), "{summary}");
+    assert!(first_line.ends_with("try --effort 0.8"), "{summary}");
 
     let rounds = &folder.json("out/run.json")["cases"][0]["rounds"];
     assert_eq!((&rounds[0], &rounds[1]), (&10.into(), &40.into()));

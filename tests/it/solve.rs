@@ -245,8 +245,5 @@ fn a_search_that_cannot_pass_is_rejected_before_it_runs() {
     let error = run(TTL, "--require utilization<80% --maximize traffic")
         .exits(2)
         .stderr();
-    assert!(
-        error.contains("the search can't pass `utilization"),
-        "{error}"
-    );
+    assert!(error.contains("can't check `utilization"), "{error}");
 }

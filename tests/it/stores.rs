@@ -149,8 +149,12 @@ fn discarded_writes_agree_with_the_exported_history() {
                 "namespace.kv.conflicts.{rule}.skew.uniform = '1s'"
             ))
             .with("warmup = '0s', start = 'cold'");
-        let (observations, history) = record_trial(sample.case(), 0).expect("nothing waits");
-        let all = rows(sample.case(), &history, WriteEnd::Commit);
+
+        // Every write in the history must be measured.
+        let mut case = sample.case().clone();
+        case.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
+        let (observations, history) = record_trial(&case, 0).expect("nothing waits");
+        let all = rows(&case, &history, WriteEnd::Commit);
 
         let mut writes: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
         for write in all.iter().filter(|row| row.ok && !row.reads()) {

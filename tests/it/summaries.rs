@@ -137,18 +137,14 @@ fn the_slowest_system_misses_the_threshold_although_the_run_is_short() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_guarantee_that_nobody_tests_is_not_said_to_hold() {
-    let scenario = include_str!("summaries/own-writes.toml");
-    let summary = summary_of(
-        &format!("require = ['flow_failures.read_your_writes == 0']\n{scenario}"),
-        "--trials 2",
-        3,
-    );
-    assert!(
-        summary.lines.clone()[0].starts_with("INCONCLUSIVE"),
-        "{summary:#?}"
-    );
+    let folder = Folder::empty().file("s.toml", include_str!("summaries/own-writes.toml"));
+    let error = folder
+        .edgelag("run s.toml --require flow_failures.read_your_writes==0")
+        .run()
+        .exits(2)
+        .stderr();
+    assert!(error.contains("can't check"), "{error}");
 }
 
 /// The greatest p99 of reads in the first table, in milliseconds.

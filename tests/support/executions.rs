@@ -54,9 +54,15 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
             }
         };
 
+        let mut events = None;
         for &threads in thread_counts {
             let direct = run_trial(case, trial, Execution::Direct, threads, &|_| true)
                 .expect("it has the same queues");
+            assert_eq!(
+                direct.events,
+                *events.get_or_insert(direct.events),
+                "the budget depends on threads"
+            );
             if direct.events != general.events {
                 agreement = Agreement::DirectSavesEvents;
             }

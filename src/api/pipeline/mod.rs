@@ -47,7 +47,7 @@ impl<'a> Pipeline<'a> {
     /// Plans the trials of a scenario. They are analyzed on `threads` threads.
     ///
     /// # Errors
-    /// Fails if no case has a value for the objective or for a search's threshold, or if the
+    /// Fails if no case has a value for the objective or for a threshold, or if the
     /// threads can't be started.
     pub fn new(
         scenario: &'a Scenario,
@@ -55,7 +55,17 @@ impl<'a> Pipeline<'a> {
         threads: usize,
     ) -> Result<Pipeline<'a>, Error> {
         check_objective(scenario)?;
-        check_search(scenario)?;
+        check_thresholds(scenario)?;
+        Pipeline::unchecked(scenario, execution, threads)
+    }
+
+    /// Like [`Pipeline::new`], for a scenario that edgelag has changed. Such a change can remove what
+    /// a threshold measures, which is no error of the user's.
+    pub(crate) fn unchecked(
+        scenario: &'a Scenario,
+        execution: Execution,
+        threads: usize,
+    ) -> Result<Pipeline<'a>, Error> {
         Ok(Pipeline {
             scenario,
             plan: Plan {
@@ -124,12 +134,8 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
     }
 }
 
-/// Rejects a search in which every step would be inconclusive.
-fn check_search(scenario: &Scenario) -> Result<(), Error> {
-    if scenario.search.is_none() && scenario.placements.is_none() {
-        return Ok(());
-    }
-
+/// Rejects a threshold that no number of trials could decide.
+fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
     // Whether a location has a value can depend on the placement.
     let thresholds = scenario.cases[0].thresholds.iter().filter(|threshold| {
         scenario.placements.is_none() || threshold.selection.locations == LocationFilter::Together

@@ -31,6 +31,14 @@ pub fn standard_normal(rng: &mut Rng) -> f64 {
     StandardNormal.sample(rng)
 }
 
+/// One value of a discrete distribution.
+#[derive(Clone, Copy, Debug)]
+pub struct PointMass {
+    /// In the base unit, such as nanoseconds.
+    pub value: f64,
+    pub probability: f64,
+}
+
 /// A checked distribution of a quantity. Samples are never negative.
 #[derive(Clone, Debug)]
 pub struct Dist<Q> {
@@ -207,6 +215,14 @@ impl<Q: Quantity> Dist<Q> {
         Q::from_base(self.sampler.rare(ln(draws.max(2.0))))
     }
 
+    /// Approximates the distribution by a few dozen values, largest first. Unlike a random sample,
+    /// they cover outcomes as rare as one in a billion.
+    pub fn discretized(&self) -> Vec<PointMass> {
+        let mut points = self.sampler.discretized();
+        points.sort_by(|a, b| b.value.total_cmp(&a.value));
+        points
+    }
+
     /// The value of a constant distribution, otherwise `None`.
     pub fn as_constant(&self) -> Option<Q> {
         match self.sampler.family {
@@ -312,6 +328,50 @@ impl Sampler {
         self.shift + random
     }
 
+    fn discretized(&self) -> Vec<PointMass> {
+        let mut points = match &self.family {
+            &Family::Constant(value) => vec![PointMass {
+                value,
+                probability: 1.0,
+            }],
+            Family::Uniform { ends, .. } => {
+                by_score(|score| ends.most - normal_tail(score) * (ends.most - ends.least))
+            }
+            Family::Quantiles(points) => by_score(|score| interpolate(points, normal_tail(-score))),
+            Family::TruncatedNormal(normal) => by_score(|score| normal.from_zscore(score).max(0.0)),
+            Family::Lognormal(lognormal) => by_score(|score| lognormal.from_zscore(score)),
+            Family::Percentiles(percentiles) => by_score(|score| percentiles.at_score(score)),
+            Family::Exponential { .. }
+            | Family::Gamma { .. }
+            | Family::Weibull { .. }
+            | Family::Pareto { .. } => {
+                by_score(|score| self.rare(-ln(normal_tail(score))) - self.shift)
+            }
+            Family::Mixture { choice, parts } => {
+                let mut points = Vec::new();
+                for (part, weight) in parts.iter().zip(choice.weights()) {
+                    for mut point in part.discretized() {
+                        point.probability *= weight / choice.total_weight();
+                        points.push(point);
+                    }
+                }
+                points
+            }
+            Family::Half(whole) => {
+                let halve = |point: PointMass| PointMass {
+                    value: point.value / 2.0,
+                    ..point
+                };
+                whole.discretized().into_iter().map(halve).collect()
+            }
+        };
+
+        for point in &mut points {
+            point.value += self.shift;
+        }
+        points
+    }
+
     fn ends(&self) -> Ends {
         let ends = match &self.family {
             &Family::Constant(value) => Some(Ends::only(value)),
@@ -339,6 +399,24 @@ impl Sampler {
             most: self.shift + most,
         }
     }
+}
+
+/// Evaluates a quantile function at standard scores from −4 to 6.
+fn by_score(quantile: impl Fn(f64) -> f64) -> Vec<PointMass> {
+    const STEP: f64 = 0.25;
+
+    (-16..=24)
+        .map(|step| f64::from(step) * STEP)
+        .map(|score| PointMass {
+            value: quantile(score),
+            probability: normal_tail(score - STEP / 2.0) - normal_tail(score + STEP / 2.0),
+        })
+        .collect()
+}
+
+/// Returns the probability that a standard normal variable exceeds `score`.
+fn normal_tail(score: f64) -> f64 {
+    erfc(score / SQRT_2) / 2.0
 }
 
 /// Two values outside of which a distribution has none.

@@ -161,8 +161,8 @@ pub struct ExecutionArgs {
         help_heading = EXECUTION
     )]
     pub(crate) threads: Option<u16>,
-    /// How trials are simulated: `direct`, or `general` for every message in order of time. Does
-    /// not change the results [default: direct]
+    /// How trials are simulated: `direct`, or `general` for every message in order of time. Each
+    /// trial has the same results either way [default: direct]
     #[arg(
         long,
         value_parser = execution(),

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Case, Objective};
+use edgelag_model::case::{Case, Objective, Rounds};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};
@@ -18,6 +18,8 @@ pub struct Assessment {
     pub case: String,
     /// The number of trials behind the metrics.
     pub trials: u32,
+    /// The rounds that the budget allows, given what the trials really cost.
+    pub rounds: Rounds,
     /// One check for each threshold, in the order of [`Case::thresholds`].
     pub checks: Vec<Check>,
     /// The value of the objective, if the case has one. Of several namespaces or locations, it is
@@ -63,6 +65,7 @@ impl Assessment {
         Assessment {
             case: case.label.clone(),
             trials: outcome.trials.len() as u32,
+            rounds: case.rounds.limited_to(outcome.affordable()),
             checks: Vec::new(),
             objective: None,
             objective_definition: case.objective.clone(),

@@ -115,6 +115,22 @@ impl Check {
         }
     }
 
+    /// Returns the factor on the effort that would decide an inconclusive check if its value stayed
+    /// the same, or `None` if that would take unreasonably long.
+    pub fn effort_to_decide(&self) -> Option<f64> {
+        const FACTORS: [f64; 3] = [4.0, 16.0, 64.0];
+
+        let value = self.value.as_ref().ok()?;
+        let (low, high) = value.range();
+        let distance = self.threshold.limit - value.value();
+        let margin = if distance > 0.0 { high } else { low } - value.value();
+
+        // The bound on an unseen event shrinks with the number of trials, and any other margin with
+        // its square root.
+        let needed = (margin / distance).powi(if value.value() == 0.0 { 1 } else { 2 });
+        FACTORS.into_iter().find(|&factor| factor >= needed)
+    }
+
     /// The greater check has the worse status or, with the same status, uses more of its limit.
     pub(super) fn by_gravity(&self, other: &Check) -> std::cmp::Ordering {
         let by_status = self.status.cmp(&other.status);

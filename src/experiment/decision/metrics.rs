@@ -5,7 +5,7 @@ use indexmap::IndexMap;
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
     Better, Case, Combine, Coverage, Flow, Independent, LocationFilter, MetricKey, MetricName,
-    MetricSelector, OpLabel, Period, Phase, Stage, Stat, WRITE_KINDS,
+    MetricSelector, OpLabel, Period, Phase, Population, Stage, Stat, Stream, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
 use edgelag_stats::{Estimate, InterimAnalyses, SampledEstimate, TrialVariation};
@@ -68,6 +68,10 @@ pub enum Lack {
     Provocation,
     /// None of the operations that the metric describes was measured during a fault or a peak.
     Incident,
+    /// The scenario has such operations or flows, but they're so rare that no trial measured one.
+    Samples,
+    /// The trials served too few requests to see the rare, long service times that dominate it.
+    Stalls,
     /// Incidents take up the whole trial, so no normal operation was measured.
     SteadyState,
     /// The metric depends on a queue that the sample can't reproduce.
@@ -242,7 +246,9 @@ impl<'a> CaseMetrics<'a> {
         }
 
         let reasons = parts.iter().filter_map(|part| part.as_ref().err().copied());
-        let missing = reasons.min_by_key(|&reason| reason == Missing::Untested(Lack::Incident));
+        let missing = reasons.min_by_key(|&reason| {
+            matches!(reason, Missing::Untested(Lack::Incident | Lack::Samples))
+        });
 
         let sign = match selection.metric.better() {
             Better::Higher => -1.0,
@@ -252,8 +258,8 @@ impl<'a> CaseMetrics<'a> {
         let worst = MetricValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            // Only a threshold makes a claim about the incidents that affected no operation.
-            (Some(worst), None | Some(Missing::Untested(Lack::Incident))) => {
+            // Only a threshold makes a claim about the incidents and clients that went unmeasured.
+            (Some(worst), None | Some(Missing::Untested(Lack::Incident | Lack::Samples))) => {
                 Ok(self.among_locations(worst, &selection.locations))
             }
             (_, missing) => Err(missing.unwrap_or(Missing::NotSimulated)),
@@ -434,14 +440,24 @@ impl<'a> CaseMetrics<'a> {
         match metric.definition().combine {
             Combine::Sum => vec![total(self.values_of_rows(metric, scope))],
             Combine::Pooled if metric.stat.is_rate() => vec![self.failed(metric, index, scope)],
-            // Percentiles can't be pooled after the fact, so a mix of operations has its own row.
-            Combine::Pooled => match self.row(scope, metric) {
-                Some(row) => vec![Ok(MetricValue::new(row.sampled(), scope))],
-                None => self.values_of_rows(metric, scope),
-            },
+            Combine::Pooled => self.pooled_percentile(metric, scope),
             Combine::Worst if metric == MetricKey::MAX_STALENESS => self.longest_staleness(scope),
             Combine::Worst => self.values_of_rows(metric, scope),
         }
+    }
+
+    /// Percentiles can't be pooled after the fact, so a mix of operations has its own row.
+    fn pooled_percentile(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
+        if let Some(row) = self.row(scope, metric) {
+            return vec![Ok(MetricValue::new(row.sampled(), scope))];
+        }
+
+        // A kind of write that's too rare to be seen doesn't change the whole mix.
+        let mut parts = self.values_of_rows(metric, scope);
+        if parts.iter().any(Result::is_ok) {
+            parts.retain(|part| *part != Err(Missing::Untested(Lack::Samples)));
+        }
+        parts
     }
 
     fn longest_staleness(&self, scope: &Scope) -> Vec<MetricPart> {
@@ -585,6 +601,13 @@ impl<'a> CaseMetrics<'a> {
 
     /// Tells operations that the case does not have from those that only missed an incident.
     fn why_no_operations(&self, scope: &Scope, measures: &[MetricKey]) -> Missing {
+        if measures
+            .iter()
+            .any(|measure| self.is_unsampled(scope, measure.op))
+        {
+            return Missing::Untested(Lack::Samples);
+        }
+
         let Some(phase) = scope.phase() else {
             return Missing::NotSimulated;
         };
@@ -600,6 +623,49 @@ impl<'a> CaseMetrics<'a> {
         } else {
             Missing::NotSimulated
         }
+    }
+
+    /// Returns true if the scenario sends such operations, but no trial measured any.
+    fn is_unsampled(&self, scope: &Scope, op: OpLabel) -> bool {
+        let kinds: &[OpKind] = match op {
+            OpLabel::Op(kind) => &[kind],
+            OpLabel::AllWrites => &WRITE_KINDS,
+            _ => return false,
+        };
+        let whole_run = scope.clone().with_phase(None);
+        if kinds.iter().any(|&kind| {
+            self.has_answers(&whole_run, kind) || self.has_no_responses(&whole_run, kind)
+        }) {
+            return false;
+        }
+
+        let case = self.case;
+        case.namespace_indices()
+            .filter(|&index| scope.namespace() == Some(&case.namespaces[index].name))
+            .flat_map(|index| case.clients(index))
+            .filter(|clients| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0))
+            .any(|clients| self.has_random_arrivals(clients, scope))
+    }
+
+    /// Returns true if more trials would bring operations of these clients at the scope's location.
+    fn has_random_arrivals(&self, clients: &Population, scope: &Scope) -> bool {
+        let is_replayed = self
+            .case
+            .arriving(clients)
+            .streams
+            .iter()
+            .any(|stream| stream.process.is_replayed());
+        let is_in_scope = |stream: &Stream| {
+            scope
+                .location()
+                .is_none_or(|code| self.case.locations[stream.location].name == code)
+        };
+        !is_replayed
+            && clients.fills_misses_of.is_none()
+            && clients
+                .streams
+                .iter()
+                .any(|stream| stream.per_second > 0.0 && is_in_scope(stream))
     }
 
     /// Whether the measure is about staleness, and the scenario never writes to the namespace.
@@ -684,11 +750,18 @@ impl CaseMetrics<'_> {
             .phase()
             .is_some_and(|phase| phase.stage == Stage::During);
 
+        let is_measured = has_row(MetricKey::FLOW_FAILURES) || has_row(MetricKey::FLOW_P50);
+        let is_missing_here = has_row(MetricKey::FLOW_FAILURES)
+            && self
+                .row(&scope.clone().with_phase(None), MetricKey::FLOW_FAILURES)
+                .is_none();
+        let users = &self.case.populations[flow.steps[0].population];
+        if (!is_measured || is_missing_here) && self.has_random_arrivals(users, scope) {
+            return Missing::Untested(Lack::Samples);
+        }
+
         match metric.name {
-            // No flow was measured.
-            _ if !has_row(MetricKey::FLOW_FAILURES) && !has_row(MetricKey::FLOW_P50) => {
-                Missing::NotSimulated
-            }
+            _ if !is_measured => Missing::NotSimulated,
             MetricName::FlowChanges | MetricName::FlowFallbacks => Missing::NotSimulated,
             MetricName::FlowRetries if !flow.has_retries() => Missing::NotSimulated,
             MetricName::FlowRetries | MetricName::FlowTime

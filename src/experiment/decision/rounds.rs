@@ -118,17 +118,15 @@ pub fn next_round(scenario: &Scenario, standings: &[Standing]) -> Option<Vec<u32
     }
 
     let mut trials = Vec::new();
-    for ((case, standing), need) in cases.iter().zip(&standings).zip(needs) {
+    for (standing, need) in standings.iter().zip(needs) {
+        let rounds = standing.assessment.rounds;
         let so_far = standing.assessment.trials;
         let most = match need {
             Need::Nothing => 0.0,
-            Need::PartOfBudget => SHARE_FOR_PRECISION * f64::from(case.rounds.last()),
+            Need::PartOfBudget => SHARE_FOR_PRECISION * f64::from(rounds.last()),
             Need::WholeBudget => f64::INFINITY,
         };
-        let next = case
-            .rounds
-            .after(so_far)
-            .filter(|&next| f64::from(next) <= most);
+        let next = rounds.after(so_far).filter(|&next| f64::from(next) <= most);
         trials.push(next.unwrap_or(so_far));
     }
 
@@ -208,10 +206,15 @@ fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {
 /// What more trials can do for a check.
 fn need_of(check: &Check, metrics: &CaseMetrics) -> Need {
     match (check.doubt, &check.value) {
-        (Some(Doubt::TooFewSamples), _) => Need::WholeBudget,
-        (Some(Doubt::NoValue(Missing::Untested(Lack::Incident | Lack::Changes))), _) => {
-            Need::WholeBudget
-        }
+        (
+            Some(
+                Doubt::TooFewSamples
+                | Doubt::NoValue(Missing::Untested(
+                    Lack::Incident | Lack::Changes | Lack::Samples | Lack::Stalls,
+                )),
+            ),
+            _,
+        ) => Need::WholeBudget,
         (Some(Doubt::NotGuaranteed), Ok(value))
             if is_in_reach(&check.threshold, value, metrics) =>
         {

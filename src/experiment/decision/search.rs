@@ -33,6 +33,9 @@ const STEP_TOLERANCE: f64 = 1.1;
 /// After this many values that stay inconclusive with their whole budget, the limit is as well
 /// known as the effort allows.
 const MAX_EXHAUSTED: usize = 3;
+
+/// All values of a series together may take the budget of this many cases.
+const MAX_BUDGETS: f64 = 10.0;
 const MAX_VALUES: usize = 40;
 
 /// A value of the setting, and how it fared.
@@ -58,6 +61,8 @@ pub struct Tested {
     used: f64,
     /// Whether it is inconclusive although it has spent its whole budget.
     is_exhausted: bool,
+    /// The fraction of a case's budget that it took. Zero with a fixed number of trials.
+    budget_spent: f64,
 }
 
 impl Attempt {
@@ -99,7 +104,11 @@ impl Tested {
             used,
             is_exhausted: status == Status::Inconclusive
                 && case.rounds.fixed_trials().is_none()
-                && assessment.trials == case.rounds.last(),
+                && assessment.trials == assessment.rounds.last(),
+            budget_spent: match case.rounds.fixed_trials() {
+                Some(_) => 0.0,
+                None => f64::from(assessment.trials) / f64::from(assessment.rounds.last()),
+            },
         })
     }
 
@@ -210,10 +219,11 @@ impl TriedValues {
     /// The value to try next; `None` if the search is over.
     fn next_value(&self) -> Option<String> {
         let tested = self.attempts.iter().filter_map(Attempt::tested);
+        let spent: f64 = tested.clone().map(|tested| tested.budget_spent).sum();
         let exhausted = tested
             .filter(|it| it.is_exhausted && !it.is_far_within())
             .count();
-        if exhausted >= MAX_EXHAUSTED || self.attempts.len() >= MAX_VALUES {
+        if exhausted >= MAX_EXHAUSTED || spent >= MAX_BUDGETS || self.attempts.len() >= MAX_VALUES {
             return None;
         }
 
@@ -443,6 +453,7 @@ impl TimeSearch {
             unmet: Vec::from_iter((!passes).then_some(None)),
             used,
             is_exhausted: false,
+            budget_spent: 0.0,
         };
         self.tried.insert(Attempt {
             value: number_of(time),
@@ -637,6 +648,7 @@ mod tests {
             unmet,
             used: used[0].max(used[1]),
             is_exhausted: false,
+            budget_spent: 0.0,
         }
     }
 

@@ -2,7 +2,8 @@
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
-    Coverage, Incident, MetricName, Namespace, Period, Phase, Stage, Threshold, Timing, Unit,
+    Coverage, Incident, MetricKey, MetricName, Namespace, Period, Phase, Stage, Stat, Threshold,
+    Timing, Unit,
 };
 use edgelag_model::workload::OpKind;
 
@@ -32,6 +33,10 @@ pub(super) fn lack(
         && metrics.lacks_changes(metric, client)
     {
         return Some(Lack::Changes);
+    }
+
+    if depends_on_unseen_stall(metric, value, metrics) {
+        return Some(Lack::Stalls);
     }
 
     let case = metrics.case();
@@ -83,4 +88,20 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
     // Of very many incidents, only all together have rows.
     let phase = metrics.case().phase(Stage::During, incident);
     metrics.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
+}
+
+fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &CaseMetrics) -> bool {
+    let is_time = matches!(metric.name, MetricName::Latency | MetricName::FlowTime);
+    let depends_on_queue = is_time || metric.is_of_sites() || metric.name == MetricName::ErrorRate;
+
+    metrics.summary().unseen_stalls.iter().any(|&station| {
+        let station = &metrics.case().stations[station];
+
+        // Without a queue, a stall delays only its own request, which no percentile notices.
+        let is_affected = match station.servers {
+            Some(_) => depends_on_queue,
+            None => is_time && metric.stat == Stat::Mean,
+        };
+        is_affected && namespace_index(value, metrics).is_none_or(|index| station.serves(index))
+    })
 }

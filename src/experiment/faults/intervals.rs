@@ -70,7 +70,9 @@ pub(crate) fn fault_intervals(outcome: &CaseTrials, namespace: NamespaceIx) -> V
 
         for (&number, periods) in outcome.numbers.iter().zip(by_trial) {
             let trial = if is_in_all_trials { None } else { Some(number) };
-            for period in periods {
+            let is_visible =
+                |period: &FaultPeriod| period.until > 0 && period.from < case.duration.as_nanos();
+            for period in periods.into_iter().filter(is_visible) {
                 intervals.push(FaultInterval {
                     trial,
                     location: location.clone(),

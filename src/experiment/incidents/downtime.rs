@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use edgelag_base::{LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Episode, Incident, OpLabel, Population, TimeGrid};
+use edgelag_model::case::{Case, Episode, Incident, OpLabel, Population, TimeGrid};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
 use edgelag_stats::{Counts, Estimate, InterimAnalyses, constant_runs, jackknife_margin};
@@ -112,6 +112,7 @@ pub(crate) fn outages(
                 .without_gaps()
                 .of(OpLabel::Op(op)),
             analyses: trials.analyses,
+            election_timeout: election_timeout(case, namespace, &episode),
         };
         let locations: Vec<_> = by_location
             .iter()
@@ -148,6 +149,14 @@ pub(crate) fn outages(
         outages.resize(last + 1, outage);
     }
     outages
+}
+
+fn election_timeout(case: &Case, namespace: NamespaceIx, episode: &Episode) -> Option<f64> {
+    let election = case.namespaces[namespace].policy.election()?;
+    let can_remove_leader = case.faults_affecting(namespace).any(|(_, fault)| {
+        fault.effect.can_withhold_answers() && episode.names().any(|name| *name == fault.name)
+    });
+    (can_remove_leader && !election.is_promotion()).then(|| election.timeout.as_secs_f64())
 }
 
 /// Returns each trial's series, for every location that sent such requests.
@@ -223,6 +232,8 @@ struct OutageTimer<'a> {
     /// How many requests a typical simulated one stands for.
     weight: f64,
     analyses: InterimAnalyses,
+    /// In seconds, if the episode can cause an election. That takes one to two timeouts, at random.
+    election_timeout: Option<f64>,
 }
 
 /// The downtime in one pooled series.
@@ -237,6 +248,8 @@ struct TimedOutage {
     disruption: Option<Disruption>,
     /// Whether service is still down when the calm ends.
     is_ongoing: bool,
+    /// If it includes an election: how much longer than `seconds` an unlucky one could make it.
+    unseen_election: Option<f64>,
 }
 
 impl OutageTimer<'_> {
@@ -283,7 +296,7 @@ impl OutageTimer<'_> {
     fn estimate_disruptions(&self, trials: &[&RequestSeries]) -> Downtime {
         let outage = self.time_outages(trials);
         let mut replicates = vec![0.0; trials.len().min(MAX_BATCHES)];
-        if outage.seconds > 0.0 {
+        if outage.seconds > 0.0 && outage.unseen_election.is_none() {
             for (omitted, replicate) in replicates.iter_mut().enumerate() {
                 let kept = (0..trials.len()).filter(|trial| trial % MAX_BATCHES != omitted);
                 *replicate = self
@@ -306,7 +319,9 @@ impl OutageTimer<'_> {
         seconds.interval = jackknife_margin(&replicates, self.analyses).map(|margin| {
             (
                 outage.at_least.min(outage.seconds - margin).max(0.0),
-                outage.at_most.max(ceiling.min(outage.seconds + margin)),
+                outage
+                    .at_most
+                    .max(ceiling.min(outage.seconds + outage.unseen_election.unwrap_or(margin))),
             )
         });
         if outage.is_ongoing {
@@ -410,10 +425,21 @@ impl OutageTimer<'_> {
         let gap = run.seconds() / (run.counts.events + 1.0);
         let envelope = (pooled.seconds() + 2.0 * gap).min(run.seconds().max(pooled.seconds()));
 
-        // An election takes longer in some trials than in others, and the envelope is the longest.
+        // The envelope is the longest outage of any trial. An election has a worst case that it
+        // approaches, but a backlog has none, so that gets its mean.
         let errors_per_trial = run.counts.events / by_trial.len() as f64;
         let mut seconds = envelope;
-        if errors_per_trial >= ENOUGH_ERRORS {
+        if let Some(timeout) = self.election_timeout.filter(|&timeout| envelope >= timeout) {
+            let mut shortest = envelope;
+            if errors_per_trial >= ENOUGH_ERRORS {
+                shortest = by_trial
+                    .iter()
+                    .map(Disruption::seconds)
+                    .fold(envelope, f64::min);
+                shortest += UNSEEN_GAPS * envelope / errors_per_trial;
+            }
+            *outage.unseen_election.get_or_insert(0.0) += (shortest + timeout - envelope).max(0.0);
+        } else if errors_per_trial >= ENOUGH_ERRORS {
             let observed =
                 by_trial.iter().map(Disruption::seconds).sum::<f64>() / trials.len() as f64;
             seconds = envelope.min(observed * errors_per_trial / (errors_per_trial - 2.0));

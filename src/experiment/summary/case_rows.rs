@@ -116,7 +116,9 @@ impl<'a> NamespaceTrials<'a> {
         }
         conflicts::add_siblings(&mut table, tallies);
         caches::add_purges(&mut table, tallies);
-        conflicts::add_increments_kept(&mut table, tallies);
+        if !case.resets_counters(NamespaceIx::from_position(self.index)) {
+            conflicts::add_increments_kept(&mut table, tallies);
+        }
         conflicts::add_superseded_writes(&mut table, tallies);
         time_stale::add_visibility(&mut table, tallies, self.longest_stale);
         if case.tests_for_lost_writes(self.namespace) {

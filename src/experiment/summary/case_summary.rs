@@ -2,8 +2,9 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_base::NamespaceIx;
-use edgelag_model::case::{MetricKey, MetricName, Phase, UnknownQueue};
+use edgelag_base::{NamespaceIx, StationIx};
+use edgelag_model::case::{MetricKey, MetricName, Phase, Population, UnknownQueue};
+use edgelag_model::station::ServiceKind;
 use edgelag_stats::SampledEstimate;
 
 use super::case_rows::{Detail, case_rows};
@@ -33,6 +34,8 @@ pub struct CaseSummary {
     pub(crate) overload: Option<Overload>,
     /// The names of the faults that struck in any trial after the warm-up.
     pub(crate) observed_faults: FxHashSet<String>,
+    /// The stations whose [`Stall`](edgelag_model::station::Stall) the trials may have missed.
+    pub(crate) unseen_stalls: Vec<StationIx>,
     /// The phases in which thresholds must hold, where `None` is the whole run.
     pub judged_phases: Vec<Option<Phase>>,
     /// The phase that shows normal operation. `None` if the case has no incidents.
@@ -125,6 +128,7 @@ impl CaseSummary {
             unknown_queue: outcome.unknown_queue().cloned(),
             outages,
             observed_faults: observed_faults(outcome),
+            unseen_stalls: unseen_stalls(outcome),
             overload: find_overload(outcome, phases),
             judged_phases: phases.judged(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
@@ -233,7 +237,53 @@ fn finish_intervals(rows: &mut [Row], outcome: &CaseTrials) {
 fn observed_faults(outcome: &CaseTrials) -> FxHashSet<String> {
     let periods = outcome.trials.iter().flat_map(|trial| &trial.faults);
     periods
-        .filter(|period| period.until > outcome.case.warmup.as_nanos())
+        .filter(|period| {
+            period.until > outcome.case.warmup.as_nanos()
+                && period.from < outcome.case.duration.as_nanos()
+        })
         .map(|period| outcome.case.faults[usize::from(period.fault)].name.clone())
         .collect()
+}
+
+/// Lists the stations that served too few requests for their stall to show. The stations of one
+/// owner are counted together, because most of them may be nearly idle.
+fn unseen_stalls(outcome: &CaseTrials) -> Vec<StationIx> {
+    /// With this many expected, only one run in 3,000 has none.
+    const MIN_STALLS: f64 = 8.0;
+
+    let case = outcome.case;
+    let stations = (0..case.stations.len()).map(StationIx::from_position);
+    let writes: f64 = case
+        .populations
+        .iter()
+        .map(Population::writes_per_second)
+        .sum();
+    let operations: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
+
+    let is_unseen = |&station: &StationIx| {
+        let spec = &case.stations[station];
+        let Some(stall) = spec.stall() else {
+            return false;
+        };
+
+        let peers = stations
+            .clone()
+            .filter(|&other| case.stations[other].owner == spec.owner);
+        let served: u64 = peers
+            .flat_map(|peer| outcome.station_tallies(peer))
+            .map(|tally| tally.waits.count())
+            .sum();
+        let fraction = if stall.kind == ServiceKind::ReplicaWrite {
+            writes / operations
+        } else {
+            1.0
+        };
+        let simulated = fraction * served as f64 / case.greatest_typical_weights().of_read();
+        simulated > 0.0 && simulated < MIN_STALLS * stall.requests
+    };
+    stations.clone().filter(is_unseen).collect()
 }

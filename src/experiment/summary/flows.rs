@@ -2,7 +2,7 @@
 //! they repeat a step.
 
 use edgelag_model::case::{Flow, FlowFailure, MetricKey, MetricName, OpLabel, Stat};
-use edgelag_sim::counters::{FlowOutcomes, FlowTally};
+use edgelag_sim::counters::{FlowOutcomes, FlowTally, WeightSums};
 use edgelag_stats::Estimate;
 
 use super::durations;
@@ -41,7 +41,13 @@ impl<'a> FlowTrials<'a> {
         let flows = period.whole.case.indexed_flows();
         flows.map(move |(index, flow)| {
             let tallies = per_trial(&period.trials().trials, |trial| &trial.flows[index].total);
-            FlowTrials::new(period, flow, tallies)
+            let weight = WeightSums::typical(tallies.iter().map(|tally| tally.weights));
+
+            let mut trials = FlowTrials::new(period, flow, tallies);
+            if period.whole.case.oversamples(index) {
+                trials.sample = trials.sample.oversampled(flow, weight);
+            }
+            trials
         })
     }
 

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{Case, UnknownQueue};
+use edgelag_plan::affordable_trials;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
 use edgelag_stats::InterimAnalyses;
@@ -61,6 +62,16 @@ impl<'a> CaseTrials<'a> {
             .iter()
             .filter_map(|it| it.unknown_queue.as_ref());
         queues.min_by_key(|queue| Reverse(queue.reach))
+    }
+
+    /// Returns how many trials fit into the default budget, going by the first round's events.
+    pub(crate) fn affordable(&self) -> f64 {
+        let first_round = self.trials.iter().take(self.case.rounds.first() as usize);
+        let count = first_round.len() as f64;
+        affordable_trials(
+            self.case,
+            first_round.map(|trial| trial.events as f64).sum::<f64>() / count,
+        )
     }
 
     /// The same number of trials, in which nothing was counted.

@@ -66,9 +66,9 @@ impl EffectiveSample {
         EffectiveSample {
             trials,
             commits,
-            effective_writes: case
-                .effective_write_rate(index)
-                .map(|rate| rate * simulated_seconds(case, &weights) * trials),
+            effective_writes: case.effective_write_rate(index).map(|rate| {
+                rate.min(lag_spike_rate(case, index)) * simulated_seconds(case, &weights) * trials
+            }),
             enrichment: case.write_enrichment(index),
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
@@ -106,6 +106,20 @@ impl EffectiveSample {
             weights,
             ..EffectiveSample::from_trials(trials)
         }
+    }
+
+    /// Adapts a flow's sample to its oversampled flows, which have this typical `weight`.
+    pub(crate) fn oversampled(mut self, flow: &Flow, weight: f64) -> EffectiveSample {
+        self.observed_weight = Some(weight);
+
+        // A flow that reads only its own writes brings along the change that tests it.
+        let mut steps = flow.steps.iter().enumerate();
+        if steps
+            .all(|(position, step)| step.requirement.is_none() || flow.requires_own_write(position))
+        {
+            self.commits = f64::INFINITY;
+        }
+        self
     }
 
     /// For a number of trials without further information.
@@ -401,19 +415,10 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     compared.sort_unstable();
     compared.dedup();
 
-    let mut lags: Vec<&Dist<Duration>> = Vec::new();
-    for index in compared {
-        let namespace = &case.namespaces[index];
-        if let Some(of_replicas) = namespace.policy.lags()
-            && namespace.policy.keeps_message_order()
-        {
-            lags.extend(of_replicas.distributions());
-        }
-        let ordered = case.streams_into(index).filter(|it| !it.unordered);
-        lags.extend(ordered.filter_map(|stream| stream.lag.as_ref()));
-    }
-
-    match lags.into_iter().map(LagCycles::episode).max() {
+    let lags = compared
+        .into_iter()
+        .flat_map(|index| ordered_lags(case, index));
+    match lags.map(LagCycles::episode).max() {
         None | Some(Duration::ZERO) => f64::INFINITY,
         Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
     }
@@ -441,4 +446,47 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
         .timeout
         .map_or(0, Duration::as_nanos) as f64;
     Some(measured / (longest + timeout).max(1.0))
+}
+
+/// Lists the lags that hold up all of a namespace's writes together, because those travel in order.
+fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
+    let policy = &case.namespaces[index].policy;
+    let mut lags = Vec::new();
+    if let Some(of_replicas) = policy.lags()
+        && policy.keeps_message_order()
+    {
+        lags.extend(of_replicas.distributions());
+    }
+
+    let ordered = case.streams_into(index).filter(|stream| !stream.unordered);
+    lags.extend(ordered.filter_map(|stream| stream.lag.as_ref()));
+    lags
+}
+
+/// Returns how often per second an ordered lag spikes, if such spikes cause most stale reads, and
+/// otherwise infinity. A lag that's an hour long 0.05% of the time spikes once in 2,000 hours, and
+/// a million writes in between say nothing about it.
+fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
+    const MAX_PROBABILITY: f64 = 0.005;
+
+    let ttls = case.namespaces[index]
+        .tiers()
+        .filter(|tier| tier.purge.is_none());
+    let cached: f64 = ttls
+        .map(|tier| tier.lifetimes().mean_until_renewal().as_nanos() as f64)
+        .sum();
+
+    let spike_rate = |lag: &Dist<Duration>| {
+        let (mut probability, mut tail_mean) = (0.0, 0.0);
+        let spike = lag.discretized().into_iter().find(|point| {
+            probability += point.probability;
+            tail_mean += point.probability * point.value;
+            2.0 * tail_mean > lag.mean() + cached
+        })?;
+        (probability <= MAX_PROBABILITY).then(|| 1e9 * probability / spike.value)
+    };
+    ordered_lags(case, index)
+        .into_iter()
+        .filter_map(spike_rate)
+        .fold(f64::INFINITY, f64::min)
 }

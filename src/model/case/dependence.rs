@@ -80,7 +80,6 @@ impl Dependence {
             | D::PrimaryAfterWrite
             | D::LogToken
             | D::RetryBudget
-            | D::Tags
             | D::SharedConfirmations
             | D::MessageOrder
             | D::GroupedMessages
@@ -90,7 +89,7 @@ impl Dependence {
             D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
                 &[HotReads]
             }
-            D::LogPositions => &[Keys, QuietTime],
+            D::LogPositions | D::Tags => &[Keys, QuietTime],
             D::AbsentValues => &[Time, QuietTime],
             D::Sessions | D::WritesOnMiss => &[HotReads, Time],
             D::UnevenArrivals

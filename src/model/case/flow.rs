@@ -172,14 +172,18 @@ impl Population {
         self.step.is_some_and(|step| step.index > 0) || self.fills_misses_of.is_some()
     }
 
-    /// Whether the keys that they use depend on their location.
-    pub fn has_home_keys(&self) -> bool {
+    /// Returns true if key popularity shifts during the day, because keys have homes whose traffic
+    /// follows the local time.
+    pub fn has_shifting_keys(&self) -> bool {
         let mut choices = self.read_keys.iter().chain(&self.write_keys);
-        choices.any(|keys| {
-            keys.home
-                .as_ref()
-                .is_some_and(HomeKeys::depends_on_location)
-        })
+        self.streams
+            .iter()
+            .any(|stream| stream.process.follows_day())
+            && choices.any(|keys| {
+                keys.home
+                    .as_ref()
+                    .is_some_and(HomeKeys::depends_on_location)
+            })
     }
 }
 

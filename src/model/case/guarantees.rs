@@ -6,7 +6,7 @@
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability};
 
-use super::{Case, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
+use super::{Case, Delays, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
@@ -163,9 +163,11 @@ impl Case {
         let slowest_hop = self.longest_hop(index, tail);
         let mut bound = Duration::from_nanos(slowest_hop.as_nanos().saturating_sub(hop.as_nanos()));
         bound += self.time_in_replicas(index, hop, tail) + self.time_in_caches(index, hop, tail);
+        let mut receiver = index;
         for stream in self.streams_into(index) {
-            let lag = stream.lag.as_ref().map(|lag| lag.rare(tail.draws));
-            bound += stream.batch + lag.unwrap_or_default() + times(hop, HOPS_OF_CHANGE);
+            bound +=
+                Delays::bounded(self, receiver, tail.draws).change_stream + hop * HOPS_OF_CHANGE;
+            receiver = stream.source;
             bound += self.time_in_replicas(stream.source, hop, tail);
         }
         if namespace
@@ -181,7 +183,6 @@ impl Case {
     /// The longest time from a commit until all reads of the replicas see it.
     fn time_in_replicas(&self, index: NamespaceIx, hop: Duration, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
-        let policy = &namespace.policy;
 
         // A write that a replica or a quota rejects may be rejected again, or never be retried.
         let mut stations = self.stations.iter().filter(|it| it.serves(index));
@@ -194,20 +195,18 @@ impl Case {
             return Duration::MAX;
         }
 
-        let mut time = self.time_in_faults(index, tail);
-        time += self.longest_service(namespace, ServerRole::Replicas, tail);
+        let delays = Delays::bounded(self, index, tail.draws);
+        let mut time = self.time_in_faults(index, tail, &delays) + delays.replica_service;
         if !self.reads_latest(namespace) {
             // Relays form a tree, and the write may first have to reach a leader.
             let hops = 3 + namespace.placement.count().ilog2();
-            let lag = policy.rare_lag(tail.draws);
-            time += lag + policy.commit_notice() + policy.age_of_reads().unwrap_or_default();
-            time += times(hop, hops);
+            time += delays.replication.unwrap_or(Duration::MAX) + hop * hops;
         }
         time
     }
 
     /// The time by which faults can hold up a write or a fetch.
-    fn time_in_faults(&self, index: NamespaceIx, tail: Tail) -> Duration {
+    fn time_in_faults(&self, index: NamespaceIx, tail: Tail, delays: &Delays) -> Duration {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
         // A catch-up waits for idle servers, which can take any time.
@@ -247,7 +246,7 @@ impl Case {
             if !self.reads_latest(namespace) {
                 time +=
                     CatchUp::batch_interval(policy.rare_lag(tail.draws) + policy.commit_notice());
-                time += self.longest_service(namespace, ServerRole::Replicas, tail);
+                time += delays.replica_service;
             }
         }
         time
@@ -256,16 +255,15 @@ impl Case {
     /// The longest time from a read of the replicas until no cache serves its value.
     fn time_in_caches(&self, index: NamespaceIx, hop: Duration, tail: Tail) -> Duration {
         let namespace = &self.namespaces[index];
-        let mut service = self.longest_service(namespace, ServerRole::Edge, tail);
-        service += self.longest_service(namespace, ServerRole::Upper, tail);
+        let delays = Delays::bounded(self, index, tail.draws);
 
         // A read of several replicas goes through one of them, and may wait for a leader or a
         // repair.
         let policy = &namespace.policy;
         let mut fetch = match namespace.placement.count() {
-            1 => times(hop, 2),
-            _ if policy.orders_writes() || policy.coupling().is_some() => times(hop, 6),
-            _ => times(hop, 4),
+            1 => hop * 2,
+            _ if policy.orders_writes() || policy.coupling().is_some() => hop * 6,
+            _ => hop * 4,
         };
         // A fetch that waits for the log gets older meanwhile, and later reads can join it.
         if policy.uses_log() {
@@ -316,10 +314,9 @@ impl Case {
             && namespace.change_stream.is_none()
             && self.reads_latest(namespace)
         {
-            let delay = purge.delay.as_ref().map(|delay| delay.rare(tail.draws));
-            time = time.min(purge.batch + delay.unwrap_or_default() + hop + fetch);
+            time = time.min(delays.purge + hop + fetch);
         }
-        time + service
+        time + delays.cache_service
     }
 
     /// The longest time that one message of a namespace takes, including its wait in a queue.
@@ -338,23 +335,4 @@ impl Case {
         }
         longest + self.network.rare_extra_delay(tail.draws) + tail.queue_wait
     }
-
-    /// The longest time that the servers of one role work on a write and on the reads that meet it.
-    fn longest_service(&self, namespace: &Namespace, role: ServerRole, tail: Tail) -> Duration {
-        let longest = |kind: ServiceKind| {
-            let locations = (0..self.locations.len()).map(LocationIx::from_position);
-            let stations = locations.filter_map(|at| namespace.station(role, kind, at));
-            let times = stations.filter_map(|station| self.stations[station].service.of(kind));
-            times
-                .map(|time| time.rare(tail.draws))
-                .max()
-                .unwrap_or_default()
-        };
-        let [first, second] = role.kinds();
-        longest(first) + longest(second)
-    }
-}
-
-fn times(hop: Duration, count: u32) -> Duration {
-    Duration::from_nanos(hop.as_nanos().saturating_mul(count.into()))
 }

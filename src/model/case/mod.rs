@@ -7,6 +7,7 @@
 
 mod change_stream;
 mod closed_loops;
+mod delays;
 mod dependence;
 mod flow;
 mod guarantees;
@@ -32,6 +33,7 @@ mod trace;
 mod trial_limits;
 mod writes;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use edgelag_base::{Bandwidth, Duration, LocationIx, NamespaceIx, Probability, Time};
@@ -45,6 +47,7 @@ use crate::workload::{OpKind, Peak};
 
 pub use change_stream::ChangeStream;
 pub use closed_loops::ClosedLoops;
+pub use delays::Delays;
 pub use flow::{Flow, FlowFailure, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Stage, Timing, UnknownPhase};
@@ -87,7 +90,7 @@ pub struct Case {
     pub starts_cold: bool,
     /// End of the warm-up. Operations that start earlier are not measured.
     pub warmup: Time,
-    /// End of the trial. Nothing arrives at this time or later; flows are followed to their end.
+    /// End of the measured time. Traffic continues for each namespace's [`Namespace::cooldown`].
     pub duration: Time,
     /// All locations that the scenario uses, indexed by [`LocationIx`].
     pub locations: Vec<Location>,
@@ -146,11 +149,18 @@ impl Case {
     /// before reads.
     pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
 
-    /// Whether an operation that begins at this time is measured. Only a later step of a flow can
-    /// begin after the end of the trial.
+    /// Returns true if an operation that starts at this time is measured.
     #[inline]
     pub fn measures(&self, begins: Time) -> bool {
         (self.warmup..self.duration).contains(&begins)
+    }
+
+    /// Returns true if a write that commits at this time is measured. Without a cooldown, even the
+    /// last commit belongs to a measured operation.
+    #[inline]
+    pub fn measures_commit(&self, index: NamespaceIx, at: Time) -> bool {
+        self.measures(at)
+            || (at >= self.duration && self.namespaces[index].cooldown == Duration::ZERO)
     }
 
     /// Start time of the first clients.
@@ -162,14 +172,26 @@ impl Case {
             .unwrap_or(Time::ZERO)
     }
 
+    /// Returns when a namespace's clients send requests, from its warm-up through its cooldown.
+    pub fn traffic_times(&self, index: NamespaceIx) -> Range<Time> {
+        let namespace = &self.namespaces[index];
+        namespace.begins..self.duration + namespace.cooldown
+    }
+
+    /// Returns when the last clients stop.
+    pub fn traffic_end(&self) -> Time {
+        let cooldowns = self.namespaces.iter().map(|namespace| namespace.cooldown);
+        self.duration + cooldowns.max().unwrap_or_default()
+    }
+
     /// The indices of all namespaces.
     pub fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> + use<> {
         (0..self.namespaces.len()).map(NamespaceIx::from_position)
     }
 
-    /// How long clients start operations in a trial, including the unreported time before zero.
+    /// How long clients start operations in a trial, including the time that isn't measured.
     pub fn simulated_span(&self) -> Duration {
-        self.duration.since(self.begins())
+        self.traffic_end().since(self.begins())
     }
 
     /// The populations that use a namespace.
@@ -212,7 +234,7 @@ impl Case {
     }
 
     fn open_loop_operations(&self, population: &Population) -> f64 {
-        let begins = self.namespaces[population.namespace].begins;
+        let times = self.traffic_times(population.namespace);
 
         let mut usual_per_second = 0.0;
         let mut added_by_peaks = 0.0;
@@ -223,7 +245,7 @@ impl Case {
                 usual_per_second += stream.per_second;
             }
         }
-        usual_per_second * self.duration.since(begins).as_secs_f64() + added_by_peaks
+        usual_per_second * times.end.since(times.start).as_secs_f64() + added_by_peaks
     }
 
     /// Mean reads per second that start at a location, over all populations.

@@ -8,7 +8,7 @@ use edgelag_base::{
 };
 
 use super::{ChangeStream, LimitedTiers, StationTable};
-use crate::cache::{Lifetimes, PurgeSpec, Tier, TierSpec};
+use crate::cache::{Lifetimes, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
 use crate::quota::{ExhaustedLimits, QuotaSpec};
@@ -25,6 +25,9 @@ pub struct Namespace {
     pub begins: Time,
     /// The limits of its quota that have no burst left by then.
     pub exhausted: ExhaustedLimits,
+    /// How long its clients continue after the measured time, so that the last measured operations
+    /// meet the same traffic as all others.
+    pub cooldown: Duration,
     /// Its keys, with their popularity and the sizes of their values.
     pub catalog: Keys,
     /// Locations of its replicas.
@@ -77,6 +80,11 @@ impl Namespace {
     /// Whether it has caches of any tier.
     pub fn has_caches(&self) -> bool {
         self.local.is_some() || self.edge.is_some() || self.upper.is_some()
+    }
+
+    /// Returns true if a write also purges other keys, so that a sample has to include every key.
+    pub fn purges_by_tag(&self) -> bool {
+        self.tiers().filter_map(|tier| tier.purge.as_ref()).any(|purge| matches!(purge.by, PurgeBy::Tags(tags) if (tags as usize) < self.catalog.count()))
     }
 
     /// Whether timers ask its replicas for news. It then has the metric `polls`.

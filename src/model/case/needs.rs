@@ -274,6 +274,7 @@ impl Needs {
             limits: _,
             price: _,
             list_ttl: _,
+            cooldown: _,
         } = namespace;
 
         let mut needs = Needs::for_policy(policy, *has_faults);

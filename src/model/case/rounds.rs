@@ -45,6 +45,21 @@ impl Rounds {
         self.effort
     }
 
+    /// Drops the trials that exceed the budget, now that their real cost is known. It never adds
+    /// any, because the confidence intervals allow only for the planned number of rounds.
+    #[must_use]
+    pub fn limited_to(self, affordable: f64) -> Rounds {
+        let Some(effort) = self.effort else {
+            return self;
+        };
+        Rounds {
+            last: self
+                .last
+                .min(Rounds::growing(self.first, affordable, effort).last),
+            ..self
+        }
+    }
+
     /// The number of trials, if the scenario fixes it.
     pub fn fixed_trials(self) -> Option<u32> {
         self.effort.is_none().then_some(self.first)

@@ -1,10 +1,11 @@
 //! The writes that reach a namespace, and how much they tell about its stale reads.
 
-use edgelag_base::dist::Dist;
+use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 
 use super::{Case, Namespace, Population, Sample, WRITE_KINDS};
 use crate::network::Leg;
+use crate::replication::ReplicaLags;
 use crate::workload::OpKind;
 
 /// Keys whose ranks are within this factor count as equally popular.
@@ -24,6 +25,16 @@ impl Case {
     /// The writes per second that reach a namespace.
     pub fn write_rate(&self, index: NamespaceIx) -> f64 {
         self.writers(index).map(Population::writes_per_second).sum()
+    }
+
+    /// Returns true if plain writes, deletes, or expiry reset the values that updates increment. The
+    /// longer a trial, the fewer increments would then survive to its end.
+    pub fn resets_counters(&self, index: NamespaceIx) -> bool {
+        let resets = |clients: &Population| {
+            clients.expires.is_some()
+                || clients.mix.share(OpKind::Write) + clients.mix.share(OpKind::Delete) > 0.0
+        };
+        !self.namespaces[index].conflicts.merges() && self.writers(index).any(resets)
     }
 
     /// The rate of equally important writes that would give the stale-read rate the same relative
@@ -64,11 +75,12 @@ impl Case {
         // The mean square of what one write does, if its mean is 1. A sample reduces it by having
         // more of the rare writes and losses.
         let mean_square = |writes: f64| {
+            let of_write = 1.0 + exposure.variance_of_rare_lags(writes);
             let Some((sample, rare)) = sample.zip(sample.and_then(|it| it.rare_writes)) else {
-                return 1.0 + variance_of_losses;
+                return of_write + variance_of_losses;
             };
             let of_item = writes * f64::from(sample.namespaces[index].keys_per_item);
-            1.0 / rare.boost(of_item, 1.0)
+            of_write / rare.boost(of_item, 1.0)
                 + variance_of_losses / rare.boost_of_losses(of_item, hazard)
         };
 
@@ -134,6 +146,8 @@ struct Exposure {
     until_purge: f64,
     /// The probability that none does.
     loss: f64,
+    /// The discretized distribution of each delay that a write can meet on its way to a reader.
+    lags: Vec<Vec<PointMass>>,
 }
 
 impl Exposure {
@@ -150,7 +164,25 @@ impl Exposure {
             ttl: 0.0,
             until_purge: transits.fold(MIN_TRANSIT, Duration::max).as_secs_f64(),
             loss: 0.0,
+            lags: Vec::new(),
         };
+
+        let policy = &namespace.policy;
+        let replica_lags = if policy.reads_are_fresh() {
+            None
+        } else {
+            policy.lags()
+        };
+        let stream_lag = namespace
+            .change_stream
+            .iter()
+            .filter_map(|stream| stream.lag.as_ref());
+        let lags = replica_lags
+            .into_iter()
+            .flat_map(ReplicaLags::distributions)
+            .chain(stream_lag);
+        exposure.lags.extend(lags.map(Dist::discretized));
+
         for tier in namespace.tiers() {
             exposure.ttl += tier.lifetimes().mean_until_renewal().as_secs_f64();
             let Some(purge) = &tier.purge else {
@@ -175,6 +207,45 @@ impl Exposure {
     /// The mean time for which one write leaves an old value in a cache.
     fn mean(&self) -> f64 {
         self.until_purge + self.loss * self.ttl
+    }
+
+    /// Returns the relative variance that rare, long lags add to a write's exposure, for a key with
+    /// this many `writes` per second. Trials that drew none of them would agree on a value that is
+    /// too low.
+    fn variance_of_rare_lags(&self, writes: f64) -> f64 {
+        /// Trials reveal the variance of more frequent lags by themselves.
+        const MAX_PROBABILITY: f64 = 0.01;
+        /// Rare lags matter if they cause at least this fraction of the stale reads.
+        const MIN_EFFECT: f64 = 0.15;
+
+        // A purge that arrives before the write lets the cache fetch the old value again.
+        let exposure = |lag: f64| {
+            let cached = if lag > self.until_purge {
+                self.until_purge + self.ttl
+            } else {
+                self.mean()
+            };
+            (lag + cached).min(1.0 / writes)
+        };
+
+        let variance_of = |points: &Vec<PointMass>| {
+            let (mut tail, mut mean, mut rare_mean, mut rare_square) = (0.0, 0.0, 0.0, 0.0);
+            for &PointMass { value, probability } in points {
+                let seconds = exposure(value / 1e9);
+                tail += probability;
+                mean += probability * seconds;
+                if tail <= MAX_PROBABILITY {
+                    rare_mean += probability * seconds;
+                    rare_square += probability * seconds * seconds;
+                }
+            }
+            if rare_mean > MIN_EFFECT * mean {
+                rare_square / (mean * mean)
+            } else {
+                0.0
+            }
+        };
+        self.lags.iter().map(variance_of).fold(0.0, f64::max)
     }
 
     /// The variance of the exposure by one write, divided by the square of its mean. Each of the

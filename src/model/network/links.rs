@@ -277,12 +277,7 @@ impl Network {
     }
 
     /// The typical travel time of one leg, as in [`Network::median_round_trip`].
-    pub(crate) fn median_delay(
-        &self,
-        leg: Leg,
-        initiator: LocationIx,
-        responder: LocationIx,
-    ) -> Duration {
+    pub fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Duration {
         match self.route_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
             None => self.base_delay_of_leg(leg, initiator, responder),

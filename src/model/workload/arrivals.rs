@@ -291,8 +291,9 @@ impl ArrivalGenerator {
         };
 
         if let Spacing::Periodic(period) = generator.spacing {
-            let phase = generator.rng.random_range(0..period.as_nanos());
-            generator.next = start + Duration::from_nanos(phase);
+            // The phase counts from time zero, so that two generators can continue one schedule.
+            let phase = Duration::from_nanos(generator.rng.random_range(0..period.as_nanos()));
+            generator.next = start + start.earlier_by(phase).next_period(period).begins_in;
         } else {
             generator.step();
         }

@@ -126,6 +126,11 @@ impl<'a> Group<'a> {
         }
     }
 
+    /// Returns the operations per second on all its items.
+    pub(super) fn total_rate(&self) -> f64 {
+        self.demands.iter().map(|demand| demand.rates.total()).sum()
+    }
+
     /// The orders in which items are popular, that of their numbers first.
     pub(super) fn orders(&self) -> Vec<Option<Chooser>> {
         let mut orders = Vec::new();

@@ -55,7 +55,7 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
         calendar: Calendar::new(case),
     };
 
-    let plain = planner.sample(planner.longest_affordable_windows())?;
+    let mut plain = planner.sample(planner.longest_affordable_windows())?;
     if has_few_writes(case, &plain)
         && case.may_split_rare_writes()
         && let Some(paired) = planner
@@ -66,7 +66,57 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
     {
         return Some(paired);
     }
+
+    oversample_rare_flows(case, &mut plain);
     Some(plain)
+}
+
+/// Gives the flows that a sample would hardly see their own keys, and adds the work for those.
+fn oversample_rare_flows(case: &Case, sample: &mut Sample) {
+    /// Ten trials with this many flows give a failure rate to about three points.
+    const ENOUGH_FLOWS: f64 = 100.0;
+
+    let plain_operations = sample.operations;
+    for (index, flow) in case.indexed_flows() {
+        let clients = &case.populations[flow.steps[0].population];
+        let items = &sample.items[sample.namespaces[clients.namespace].items];
+        let drawn = items.drawn_count() as f64;
+
+        let rate = clients.operations_per_second();
+        let sampled_fraction = drawn / f64::from(items.count);
+        let is_rare = rate * sample.measured_span().as_secs_f64() * sampled_fraction < ENOUGH_FLOWS;
+
+        // Thinned reads bypass the arrivals that oversampling replaces.
+        let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_reads
+            && case.may_thin_reads_of(clients);
+        let is_poisson = clients
+            .streams
+            .iter()
+            .all(|stream| stream.process.is_poisson());
+        if is_rare && is_poisson && !is_thinned && sampled_fraction < 1.0 {
+            let flows = rate * case.duration.as_secs_f64();
+            sample.operations += plain_operations * (flows / drawn).min(1.0);
+            sample.rare_flows.push(index);
+        }
+    }
+}
+
+/// Returns the operations that even the coarsest sample of keys needs for this much unbroken time.
+pub(crate) fn least_operations(case: &Case, seconds: f64) -> f64 {
+    let schedule = Schedule {
+        periods: Vec::new(),
+        simulated_seconds: seconds,
+        gaps: Vec::new(),
+        rare_writes: None,
+    };
+    let allocation = Allocation::new(
+        case,
+        &Demands::new(case),
+        &Capacities::new(case),
+        &schedule,
+        SAMPLED_OPERATIONS,
+    );
+    allocation.least_work() + work_without_sample(case, seconds)
 }
 
 struct Planner<'a> {
@@ -137,7 +187,8 @@ impl Planner<'_> {
         // half.
         let with_rare_keys = allocation.least_work() + self.operations / 2.0;
         let density = allocation.density_for(self.operations.max(with_rare_keys));
-        let work = allocation.work_at(density) + work_without_sample(self.case);
+        let work = allocation.work_at(density)
+            + work_without_sample(self.case, self.case.simulated_span().as_secs_f64());
         if work > self.case.operations() / 2.0 {
             return None;
         }
@@ -151,6 +202,7 @@ impl Planner<'_> {
             periods: schedule.periods,
             rare_writes: schedule.rare_writes,
             writes_in_flight: margin::writes_in_flight(self.case),
+            rare_flows: Vec::new(),
             margin,
             operations: work,
             weights: Vec::new(),
@@ -194,13 +246,12 @@ fn crowds_logs(case: &Case, sample: &Sample) -> bool {
 
 /// The operations that every trial has in full: isolated writes, and periodic arrivals, all of
 /// which must be drawn to find those on the keys of the sample.
-fn work_without_sample(case: &Case) -> f64 {
+fn work_without_sample(case: &Case, seconds: f64) -> f64 {
     let mut work = 0.0;
     for namespace in &case.namespaces {
         work += namespace.visibility.isolated_writes as f64;
     }
 
-    let seconds = case.simulated_span().as_secs_f64();
     for stream in case.populations.iter().flat_map(|clients| &clients.streams) {
         if stream.process.period().is_some() {
             work += stream.per_second * seconds;

@@ -19,6 +19,8 @@ pub(super) struct Calendar {
     pub(super) margin: Duration,
     /// When the first clients begin.
     begins: Time,
+    /// How long the last clients continue after the measured time.
+    cooldown: Duration,
     periods: Vec<UnweightedPeriod>,
 }
 
@@ -75,6 +77,7 @@ impl Calendar {
         Calendar {
             margin,
             begins: case.begins(),
+            cooldown: case.traffic_end().since(case.duration),
             periods,
         }
     }
@@ -115,6 +118,9 @@ impl Calendar {
 
         if periods[0].weight == 1 {
             simulated += Time::ZERO.since(self.begins);
+        }
+        if periods[periods.len() - 1].weight == 1 {
+            simulated += self.cooldown;
         }
         Schedule {
             periods,

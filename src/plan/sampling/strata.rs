@@ -101,6 +101,10 @@ impl Allocation {
             let item_count = demands.groups[items].item_count;
             widest[items] = widest[items].min(widest_stratum(capacities, index, item_count));
 
+            if case.namespaces[index].purges_by_tag() {
+                widest[items] = 1;
+            }
+
             let least = least_reads_per_second(case, capacities, index);
             namespaces.push(SampledNamespace {
                 items,
@@ -145,7 +149,7 @@ impl Allocation {
         // Bisection of the logarithm, to a precision of 0.01%.
         const STEPS: u32 = 20;
         let mut low = 1e-18;
-        let mut high = 1e12;
+        let mut high = 1e18;
         for _ in 0..STEPS {
             let middle = f64::sqrt(low * high);
             if self.work_at(middle) <= operations {
@@ -186,6 +190,9 @@ impl RatedGroup {
         widest: u32,
         cost_of_item: impl Fn(&OrderedDemands, u32) -> ItemCost,
     ) -> RatedGroup {
+        // Each namespace has its own thresholds, so a quiet one needs the same relative precision.
+        let importance = 1.0 / group.total_rate().max(f64::MIN_POSITIVE);
+
         let mut rankings = Vec::new();
         for shuffled_by in group.orders() {
             let demands = group.in_order(shuffled_by);
@@ -196,7 +203,7 @@ impl RatedGroup {
                     ranks: start..end,
                     widest: widest.min(end - start),
                     work: cost.work,
-                    merit: (cost.variance / cost.work).sqrt(),
+                    merit: importance * (cost.variance / cost.work).sqrt(),
                 });
             }
             rankings.push(RatedRanking { shuffled_by, bands });

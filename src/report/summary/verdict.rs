@@ -430,7 +430,10 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
             Some("; it outlasts the trial, so set a longer `duration`".to_owned())
         }
         (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
-            Some(effort) => format!("; try --effort {}", 4.0 * effort),
+            Some(effort) => match check.effort_to_decide() {
+                Some(factor) => format!("; try --effort {}", factor * effort),
+                None => "; more effort is unlikely to decide it".to_owned(),
+            },
             None => "; raise or remove `trials`".to_owned(),
         }),
         (_, None) => None,
@@ -455,6 +458,8 @@ fn why_missing(missing: Missing, metric: MetricKey) -> &'static str {
             Lack::Changes => "nothing that the flows read changes after the warm-up",
             Lack::Provocation => "nothing in the scenario puts it to the test",
             Lack::Incident => "no such operation was measured during a fault or peak",
+            Lack::Samples => "some clients are too rare to appear in these trials",
+            Lack::Stalls => "these trials are too few to show the rare, long service times",
             Lack::SteadyState => "incidents take up the whole trial",
             Lack::Queue => "it depends on a queue that the sample can't reproduce",
         },

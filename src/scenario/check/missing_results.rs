@@ -244,6 +244,12 @@ fn why_no_feature(case: &Case, rows: &MetricSelector, index: NamespaceIx) -> Opt
         ));
     }
 
+    if rows.metric.name == MetricName::IncrementsKept && case.resets_counters(index) {
+        return Some(format!(
+            "writes, deletes, or expiry reset the values of `{name}`"
+        ));
+    }
+
     if let OpLabel::Tier(tier) = rows.metric.op
         && namespace.tier(tier).is_none()
     {

@@ -32,8 +32,8 @@ impl Scenario {
         self.warnings_for(Occasion::Check)
     }
 
-    /// The warnings without what the run summary says better: overloaded servers and exceeded
-    /// limits of systems.
+    /// The warnings without what the run summary or an error says better: overloaded servers,
+    /// exceeded limits of systems, and thresholds for which the only case has no value.
     pub fn warnings_besides_summary(&self) -> Vec<String> {
         self.warnings_for(Occasion::Run)
     }
@@ -58,7 +58,9 @@ impl Scenario {
         for group in groups.by_subject.into_values() {
             warnings.push(group.into_text(self.cases.len()));
         }
-        warnings.extend(thresholds_without_results(&self.cases));
+        if occasion == Occasion::Check || self.cases.len() > 1 {
+            warnings.extend(thresholds_without_results(&self.cases));
+        }
         warnings.extend(limiting_upper_ttls(&self.cases, |case, namespace| {
             self.changes_only_edge_ttl(case, namespace)
         }));

@@ -171,6 +171,7 @@ impl<'a> NamespaceContext<'a> {
             name: self.name().to_owned(),
             // `set_start` sets the final value once the case is complete.
             begins: Time::ZERO,
+            cooldown: Duration::ZERO,
             exhausted: ExhaustedLimits::default(),
             catalog,
             placement,

@@ -247,7 +247,7 @@ impl Caches<'_> {
     }
 
     fn count_if_live(&self, trial: &Trial, id: CacheId, key: KeyId, meter: &mut Meter) {
-        let end = trial.traffic_until(trial.case.duration);
+        let end = trial.last_arrival_time(id.namespace);
         let decision = self.tiers[id.namespace]
             .get(id)
             .decide(key, Demand::Any, end);

@@ -159,7 +159,11 @@ impl<'a> PurgeMessage<'a> {
 impl CacheHandler<'_, '_> {
     /// Sends the purges of a write that has just committed.
     pub(crate) fn send_purges(&mut self, write: CommittedWrite) {
-        let is_measured = write.at >= self.context.trial.case.warmup;
+        let is_measured = self
+            .context
+            .trial
+            .case
+            .measures_commit(self.tiers.index, write.at);
         let weight = self
             .context
             .trial

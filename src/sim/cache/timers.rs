@@ -25,7 +25,8 @@ impl CacheHandler<'_, '_> {
         let now = self.context.now();
         let trial = self.context.trial;
 
-        let keep_running = now < trial.case.duration || self.holds_stale(cache, key);
+        let keep_running =
+            now < trial.case.traffic_times(cache.namespace).end || self.holds_stale(cache, key);
         let change = self.apply(cache, key, Input::Timer { keep_running });
         if change.timer.is_some() {
             let timer = RepeatingTimer::refresh_of(cache.tier);

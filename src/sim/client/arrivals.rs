@@ -17,7 +17,7 @@ use crate::trial::arrival::{Arrival, NextArrival, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::sample::DrawnSample;
 use crate::trial::streams::Purpose;
-use crate::trial::writers::leads_to_write;
+use crate::trial::writers::is_notable_arrival;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
 
 /// Approximate number of operations that are drawn ahead, over all streams. They are still in the
@@ -251,7 +251,7 @@ impl ArrivalStream {
         let stream = &clients.streams[index];
 
         let rng_stream = stream_of_arrivals(trial, population, stream);
-        let begins = case.namespaces[clients.namespace].begins;
+        let active = case.traffic_times(clients.namespace);
 
         let mut periods = Vec::new();
         let mut sampled_mix = None;
@@ -260,16 +260,26 @@ impl ArrivalStream {
             sampled_mix = mix;
             for (number, traffic) in (0..).zip(&sample.traffic) {
                 let rng_stream = rng_stream.named("sample").substream(number);
-                let times = traffic.times_from(begins);
+                let times = traffic.within(&active);
                 periods.push(ArrivalTimes::new(&process, rng_stream, times));
             }
         } else {
             let process = &stream.process;
-            if begins < Time::ZERO {
+            if active.start < Time::ZERO {
                 let before = rng_stream.named("before");
-                periods.push(ArrivalTimes::new(process, before, begins..Time::ZERO));
+
+                // Periodic arrivals must keep their phase across time zero.
+                let schedule = if process.period().is_some() {
+                    rng_stream
+                } else {
+                    before
+                };
+                periods.push(ArrivalTimes {
+                    rng_stream: before,
+                    ..ArrivalTimes::new(process, schedule, active.start..Time::ZERO)
+                });
             }
-            let times = Time::ZERO..case.duration;
+            let times = Time::ZERO..active.end;
             periods.push(ArrivalTimes::new(process, rng_stream, times));
         }
         periods.reverse();
@@ -360,7 +370,7 @@ impl ArrivalStream {
     fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
         let clients = &trial.case.populations[self.population];
         self.block.retain(|&Arrival { key, kind, .. }| {
-            let is_drawn_in_advance = leads_to_write(trial.case, clients, kind)
+            let is_drawn_in_advance = is_notable_arrival(trial.case, clients, kind)
                 && sample.draws_periodic_writes_of(clients.namespace, key);
             trial.key_weight(clients.namespace, key) > 0 && !is_drawn_in_advance
         });
@@ -391,12 +401,11 @@ impl ArrivalStream {
     fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
         let clients = &trial.case.populations[self.population];
         let namespace = &trial.case.namespaces[clients.namespace];
-        let may_be_replaced = self.stream(trial).is_regular() && !clients.has_home_keys();
+        let may_be_replaced = self.stream(trial).is_regular() && !clients.has_shifting_keys();
         let is_drawn_in_advance = |kind, key, at| {
             let mut sample = trial.sample.iter();
             may_be_replaced
-                && leads_to_write(trial.case, clients, kind)
-                && sample.any(|it| it.draws_writes_of(clients.namespace, key, at))
+                && sample.any(|sample| sample.replaces_arrival(trial.case, clients, kind, key, at))
         };
         let keys = &trial.sampled_keys[self.population];
 

@@ -86,7 +86,12 @@ impl ClosedLoops {
         let nanos = mean_nanos * standard_exponential(&mut client.think_times);
 
         let end = start + Duration::from_nanos_f64(nanos);
-        if end < context.trial.case.duration {
+        let case = context.trial.case;
+        if end
+            < case
+                .traffic_times(case.populations[client.population].namespace)
+                .end
+        {
             context.at(end, priority::READ_BEGINS, ClientEvent::ThinkTimeOver(id));
         }
     }

@@ -49,7 +49,7 @@ impl ClientHandler<'_, '_> {
 /// The last writes of one population, or the last flows that write. They are never measured.
 fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<NextArrival> {
     let clients = writers.clients;
-    let gaps = sample.gaps(trial.case.namespaces[clients.namespace].begins);
+    let gaps = sample.gaps(&trial.case.traffic_times(clients.namespace));
     let gaps: Vec<_> = gaps.into_iter().map(|it| writers.expected_in(it)).collect();
     let of_population = trial.rng_stream.named("last writes").named(&clients.name);
 

@@ -72,7 +72,7 @@ impl<'a> ClientHandler<'_, 'a> {
         }
         let entered_at = user.map_or(next.location, |user| user.location);
 
-        let is_measured = arrival.at >= trial.case.warmup;
+        let is_measured = trial.case.measures(arrival.at);
         let weight = thinning * trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
 
         let request = StepRequest {
@@ -407,6 +407,7 @@ impl ClientHandler<'_, '_> {
             self.clients.flows.tallies[ended.flow].record(
                 interruption.unwrap_or(ended.began),
                 |tally| {
+                    tally.weights.count(ended.weight);
                     tally.fallbacks += u64::from(ended.has_fallen_back) * ended.weight;
                     if let Some(cause) = failed {
                         tally.count_failed(ended.entered_at, ended.step(), cause, ended.weight);

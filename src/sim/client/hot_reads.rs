@@ -223,11 +223,11 @@ impl Source {
     fn draw(&self, trial: &Trial, now: Time) -> Option<NextRead> {
         let clients = &trial.case.populations[self.population];
         let process = &clients.streams[self.stream as usize].process;
-        let begins = trial.case.namespaces[self.entry.namespace].begins;
+        let active = trial.case.traffic_times(self.entry.namespace);
         let mut rng_stream = self.stream_of_draw();
 
         for traffic in &trial.sample.as_ref()?.traffic {
-            let Range { start, end } = traffic.times_from(begins);
+            let Range { start, end } = traffic.within(&active);
             if end <= now {
                 continue;
             }

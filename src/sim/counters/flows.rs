@@ -8,9 +8,9 @@ use edgelag_base::{Duration, LocationIx};
 use edgelag_model::case::{Case, Flow, FlowFailure, TimeGrid};
 use edgelag_stats::{Histogram, Resolution};
 
-use super::{Merge, Segmentable, Segmented, merge_fields};
+use super::{Merge, Segmentable, Segmented, WeightSums, merge_fields};
 
-/// The measured flows of one client: those that began after the warm-up. Each is followed to its
+/// The measured flows of one client: those that began in the measured time. Each is followed to its
 /// end.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FlowTally {
@@ -26,6 +26,7 @@ pub struct FlowTally {
     pub retries: Vec<u64>,
     /// The number of flows in which a read went to its fallback.
     pub fallbacks: u64,
+    pub weights: WeightSums,
 }
 
 merge_fields!(FlowTally {
@@ -33,7 +34,8 @@ merge_fields!(FlowTally {
     steps,
     time,
     retries,
-    fallbacks
+    fallbacks,
+    weights
 });
 
 /// How some flows ended.
@@ -85,6 +87,7 @@ impl FlowTally {
             time: Histogram::new(Resolution::Fine),
             retries: Vec::new(),
             fallbacks: 0,
+            weights: WeightSums::default(),
         }
     }
 

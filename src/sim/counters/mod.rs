@@ -2,9 +2,9 @@
 //! additions.
 //!
 //! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`]
-//! are not counted at all. Operations that begin during the warm-up appear only in timelines. All
-//! later operations are *measured*: they appear in all counts. Only the steps of flows can begin
-//! after the end of the trial. They count for their flow, and for nothing else.
+//! are not counted at all. Operations that begin during the warm-up appear only in timelines. Later
+//! ones are *measured*, and appear in all counts, until the cooldown starts. A step in the cooldown
+//! counts only for its flow.
 //!
 //! In a sampled trial, an operation stands for several, or for none. That number is its *weight*:
 //! all counts are as if it had happened that often. So the weight 0 does not even change a maximum.

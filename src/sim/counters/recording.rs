@@ -33,7 +33,7 @@ impl Segmented<NamespaceTally> {
         Segmented::new(total, grid)
     }
 
-    /// Returns true for a flow step that starts after the timeline ends.
+    /// Returns true for an operation that starts after the timeline ends.
     #[inline]
     fn is_after_end(&self, started_at: Time, measured: bool) -> bool {
         !measured && started_at >= self.timeline.end()

@@ -174,7 +174,11 @@ mod tests {
     fn all_replicas_converge_to_the_same_state() {
         let mut concurrent = 0;
         for index in 0..160 {
-            let scenario = scenario(index);
+            // Every commit must be measured.
+            let mut scenario = scenario(index);
+            scenario.cases[0].namespaces[0].begins = edgelag_base::Time::ZERO;
+            scenario.cases[0].namespaces[0].cooldown = edgelag_base::Duration::ZERO;
+
             let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
             let mut world = World::new(&trial, Part::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));

@@ -314,7 +314,7 @@ fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
         &spec.conflicts,
         streams,
         trial.begins,
-        case.duration,
+        case.traffic_end(),
         wrong_clocks(case),
     )
 }

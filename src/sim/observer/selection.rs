@@ -30,7 +30,7 @@ impl Observed {
         let is_rounded_up = Probability::new(wanted.fract()).is_some_and(|it| it.occurs(bits));
         let weight = wanted as u64 + u64::from(is_rounded_up);
 
-        if weight > 0 && now >= trial.case.warmup {
+        if weight > 0 && trial.case.measures(now) {
             Some(Observed {
                 weight,
                 until: trial.traffic_until(now),

@@ -28,15 +28,30 @@ impl ReplicaHandler<'_, '_> {
             rng_stream: subject.rng_stream,
         };
 
-        let is_measured = now >= self.context.trial.case.warmup;
+        let is_measured = self
+            .context
+            .trial
+            .case
+            .measures_commit(subject.namespace, now);
         let weight = self
             .context
             .trial
             .weight(subject.namespace, subject.key, now);
         let conflict = self.group.record_commit(running, now, is_measured, weight);
         if is_measured {
-            self.group
-                .count_commit(self.meter, running, conflict.as_ref(), now, weight);
+            self.group.count_commit(self.meter, running, now, weight);
+        }
+
+        // An update in the cooldown doesn't count, but the measured ones that it overwrites do.
+        if let Some(conflict) = &conflict
+            && (is_measured || !conflict.lost.is_empty())
+        {
+            self.meter.tally.count_update_conflict(
+                from,
+                conflict,
+                now,
+                u64::from(is_measured) * weight,
+            );
         }
         self.group.free_old_versions(subject.key, now);
 
@@ -102,15 +117,8 @@ impl ReplicaGroup<'_> {
         Some(updates.commit(key, version, is_measured.then_some(now), weight))
     }
 
-    /// Counts a commit after the warm-up.
-    fn count_commit(
-        &mut self,
-        meter: &mut Meter,
-        write: &RunningExchange,
-        conflict: Option<&UpdateConflict>,
-        now: Time,
-        weight: u64,
-    ) {
+    /// Counts a measured commit.
+    fn count_commit(&mut self, meter: &mut Meter, write: &RunningExchange, now: Time, weight: u64) {
         meter.tally.record(now, |tally| tally.commits += weight);
         let Exchange { key, version, .. } = write.exchange;
 
@@ -121,11 +129,6 @@ impl ReplicaGroup<'_> {
         // A change has no client, whose operation would be billed.
         if self.commits.received.is_some() {
             meter.count_written_value(key, version.is_absent(), now, weight);
-        }
-        if let Some(conflict) = conflict {
-            meter
-                .tally
-                .count_update_conflict(write.from, conflict, now, weight);
         }
     }
 }

@@ -8,12 +8,14 @@
 //! Keys that are only read together share that entry's draw. The same holds before each sampling
 //! window.
 
+use rand::RngExt;
+
 use edgelag_base::{KeyId, RngStream, Time};
 use edgelag_model::cache::WarmStart;
 
 use crate::event::CacheId;
 use crate::trial::Trial;
-use crate::trial::read_together::leading_key;
+use crate::trial::read_together::{LeadingKey, leading_key};
 use crate::trial::streams::Purpose;
 
 impl Trial<'_> {
@@ -27,7 +29,9 @@ impl Trial<'_> {
         now: Time,
     ) -> Option<WarmStart> {
         let mut since = self.filling_since(cache.namespace, now)?;
-        if let Some(leading) = leading_key(self.case, cache, key) {
+        if let Some(leading) = leading_key(self.case, cache, key)
+            && self.starts_in_step(cache, key, &leading)
+        {
             cache.namespace = leading.namespace;
             key = leading.key;
             since = since + leading.lead;
@@ -45,6 +49,19 @@ impl Trial<'_> {
             request_rate: self.request_rate(cache.namespace, cache.tier, cache.location, key),
             rng_stream,
         })
+    }
+
+    fn starts_in_step(&self, cache: CacheId, key: KeyId, leading: &LeadingKey) -> bool {
+        if leading.namespace == cache.namespace {
+            return true;
+        }
+
+        let rate = self.request_rate(cache.namespace, cache.tier, cache.location, key);
+        let stream = self
+            .cache_stream(cache, Purpose::InitialExpiry)
+            .named("in step");
+        stream.substream(key.0.into()).rng().random::<f64>()
+            < leading.chance_in_step(self.case, cache, rate)
     }
 
     /// The random stream of a cache for a purpose. All locations that an upper cache serves get the

@@ -56,9 +56,9 @@ struct Source<'a> {
 }
 
 impl<'a> Windows<'a> {
-    /// Leaves out the writers whose keys have homes; their arrivals are drawn as usual.
+    /// Leaves out the writers whose keys shift during the day; their arrivals are drawn as usual.
     pub(super) fn new(plan: &'a Sample, all: &[Writers<'a>], times: &[Range<Time>]) -> Windows<'a> {
-        let placed = all.iter().filter(|it| !it.clients.has_home_keys());
+        let placed = all.iter().filter(|it| !it.clients.has_shifting_keys());
         let writers = placed.map(|writers| WritersInWindows {
             writers: writers.clone(),
             expected: times

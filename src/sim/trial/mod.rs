@@ -24,7 +24,7 @@ use rustc_hash::FxHashSet;
 use edgelag_base::{
     Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time,
 };
-use edgelag_model::case::{Case, Namespace, Population, Stream, TimeGrid};
+use edgelag_model::case::{Case, Delays, Namespace, Stream, TimeGrid};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
@@ -292,36 +292,29 @@ pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngSt
 
 /// Draws when the faults occur in a trial, sorted by fault, then by time.
 fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
-    let waits = case
-        .populations
-        .iter()
-        .map(|clients| longest_wait(case, clients));
-    let busy = case.begins()..case.duration + waits.max().unwrap_or_default();
+    if case.faults.is_empty() {
+        return Vec::new();
+    }
+
+    // The last operations must not see a fault heal. A namespace's timeout starts only when the
+    // request reaches its location, hence the factor of two.
+    let delays = case
+        .namespace_indices()
+        .map(|index| Delays::planned(case, index));
+    let wait = delays
+        .map(|delays| (delays.operation + delays.timeout) * 2)
+        .max();
+    let busy = case.begins()
+        ..case
+            .traffic_end()
+            .max(case.duration + wait.unwrap_or_default());
 
     let mut occurrences = Vec::new();
     for (index, fault) in (0..=u16::MAX).zip(&case.faults) {
         let stream = fault_stream(case, root, fault);
-        occurrences.extend(fault.occurrences(index, stream, case.duration, busy.clone()));
+        occurrences.extend(fault.occurrences(index, stream, busy.clone()));
     }
     occurrences
-}
-
-/// How long clients keep trying an operation whose attempts all time out.
-fn longest_wait(case: &Case, clients: &Population) -> Duration {
-    let timeout = clients
-        .timeout
-        .or(case.namespaces[clients.namespace].timeout);
-    // The timeout of a namespace starts only when the request has reached its location.
-    let attempt = timeout.map_or(Duration::ZERO, |timeout| timeout + timeout);
-
-    let mut wait = attempt;
-    if let Some(retries) = clients.retries {
-        for earlier in 0..retries.retries {
-            // Jitter at most doubles a backoff.
-            wait += Duration::from_nanos_f64(2.0 * retries.mean_backoff_nanos(earlier)) + attempt;
-        }
-    }
-    wait
 }
 
 /// A message between two participants of an exchange.

@@ -2,10 +2,15 @@
 //!
 //! The same visitor fills their entries, so with equal TTLs they also expire together. Entries with
 //! independent ages would need thousands of TTLs to fall into step, and would mix old and new
-//! values until then.
+//! values until then. But if the second key takes longer to fetch, its expiry slips a little with
+//! every TTL, and eventually passes through all phases.
 
 use edgelag_base::{Duration, KeyId, NamespaceIx};
+use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Flow, FlowStep, Population};
+use edgelag_model::network::Leg;
+use edgelag_model::replication::ExchangeKind;
+use edgelag_model::station::ServiceKind;
 use edgelag_model::workload::OpKind;
 
 use crate::event::CacheId;
@@ -17,6 +22,57 @@ pub(super) struct LeadingKey {
     pub(super) key: KeyId,
     /// How much earlier flows read it.
     pub(super) lead: Duration,
+}
+
+impl LeadingKey {
+    /// Returns the long-run probability that an entry of `cache` expires together with this key's,
+    /// if both are read `rate` times per second.
+    ///
+    /// Say its fetch takes δ longer. A visitor refills only the leading key with probability δλ, and
+    /// the entry then escapes for good with about the same probability. So it stays in step for
+    /// 1 / (δλ)² TTLs, and then needs TTL / δ of them to drift all the way around.
+    pub(super) fn chance_in_step(&self, case: &Case, cache: CacheId, rate: f64) -> f64 {
+        let leading = CacheId {
+            namespace: self.namespace,
+            ..cache
+        };
+        let slip = (fetch_seconds(case, cache) - fetch_seconds(case, leading)).max(0.0);
+
+        let rules = case.namespaces[cache.namespace].tier(cache.tier);
+        let ttl = rules.map_or(0.0, |rules| rules.lifetimes().mean_uncapped.as_secs_f64());
+        1.0 / (1.0 + slip * rate * rate * ttl)
+    }
+}
+
+/// Estimates how long a cache takes to fetch a key.
+fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
+    let namespace = &case.namespaces[cache.namespace];
+    let from = cache.host(namespace);
+    let round_trip = |to| {
+        2.0 * case
+            .network
+            .median_delay(Leg::Request, from, to)
+            .as_secs_f64()
+    };
+
+    match (namespace.tier_behind(cache.tier), &namespace.upper) {
+        (Some(Tier::Upper), Some(upper)) => return round_trip(upper.location_for(from)),
+        (Some(_), _) => return 0.0,
+        (None, _) => {}
+    }
+
+    let mut seconds = 0.0;
+    for possible in namespace
+        .policy
+        .possible_routes(ExchangeKind::Read, from, &namespace.placement)
+    {
+        let at = possible.route.coordinator();
+        let service = namespace.read_station(at).and_then(|station| {
+            case.stations[station].mean_service[ServiceKind::ReplicaRead as usize]
+        });
+        seconds += possible.share * (round_trip(at) + service.unwrap_or(0.0));
+    }
+    seconds
 }
 
 /// The first key that is read whenever `key` is read through this cache, and never without it.

@@ -4,18 +4,19 @@
 use std::ops::Range;
 
 use rand::RngExt;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time};
-use edgelag_model::case::{Band, CacheGroup, Case, Item, Ranking, Sample};
+use edgelag_base::{Duration, FlowIx, KeyId, NamespaceIx, Rng, RngStream, Time};
+use edgelag_model::case::{Band, CacheGroup, Case, Item, Population, Ranking, Sample};
+use edgelag_model::workload::OpKind;
 
 use crate::counters::{Segmented, weighted};
 use crate::trial::Trial;
 use crate::trial::arrival::NextArrival;
-use crate::trial::item_writes::{GroupItem, Windows, round_randomly};
+use crate::trial::item_writes::{GroupItem, ItemWrites, Windows, round_randomly};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
-use crate::trial::writers::Writers;
+use crate::trial::writers::{Writers, is_notable_arrival};
 
 /// The sample of one trial.
 pub(crate) struct DrawnSample<'a> {
@@ -27,18 +28,94 @@ pub(crate) struct DrawnSample<'a> {
     /// When operations arrive, in order of time.
     pub(crate) traffic: Vec<Traffic>,
     rare: RareItems,
+    rare_events: Vec<RareEvent<'a>>,
 }
 
 /// The drawn items of namespaces that share them.
 #[derive(Default)]
 struct DrawnItems {
     in_order: Vec<Item>,
-    /// For each, the number of items for which it stands.
-    weights: FxHashMap<Item, u64>,
-    /// Those for which it is decided in advance whether they have writes in flight at a fault.
-    decided: FxHashSet<Item>,
-    /// These writes.
-    writes_in_flight: Vec<NextArrival>,
+    by_item: FxHashMap<Item, DrawnItem>,
+    /// The arrivals that make the [`RareEvent`]s happen.
+    forced_arrivals: Vec<NextArrival>,
+}
+
+#[derive(Clone, Copy)]
+struct DrawnItem {
+    /// How many items it represents. That's less than one if few windows have its rare flow.
+    weight: f64,
+    /// A random offset below one, which makes rounding the weight unbiased.
+    dither: f64,
+    /// How many of the leading [`RareEvent`]s were decided in advance. The rest is left to chance.
+    decided_events: usize,
+}
+
+impl DrawnItem {
+    fn weight_in(self, window: &SamplingWindow) -> u64 {
+        if self.weight.fract() == 0.0 {
+            return self.weight as u64 * window.weight;
+        }
+        (self.weight * window.weight as f64 + self.dither) as u64
+    }
+
+    fn stratum_size(self) -> u64 {
+        ((self.weight + self.dither) as u64).max(1)
+    }
+}
+
+/// Arrivals that matter, but that hardly any randomly drawn item would have.
+///
+/// Each stratum gets one item with the event and one without, weighted by their probabilities
+/// (stratified sampling). If 1% of 500 keys see a signup, they count as 5 keys and as 495.
+struct RareEvent<'a> {
+    /// The rare flow, or `None` for all other writes that are in flight when a fault starts.
+    flow: Option<FlowIx>,
+    times: Vec<Range<Time>>,
+    arrivals: Windows<'a>,
+    /// The largest weight of the windows that contain `times`.
+    time_weight: f64,
+}
+
+impl<'a> RareEvent<'a> {
+    fn list(
+        case: &Case,
+        plan: &'a Sample,
+        writers: &[Writers<'a>],
+        windows: &[SamplingWindow],
+    ) -> Vec<RareEvent<'a>> {
+        let event = |flow, times: Vec<Range<Time>>, time_weight| {
+            let mut own = writers.to_vec();
+            own.retain(|writers| rare_flow_of(case, writers.clients) == flow);
+            RareEvent {
+                flow,
+                arrivals: Windows::new(plan, &own, &times),
+                times,
+                time_weight,
+            }
+        };
+
+        let mut events = Vec::new();
+        if !plan.writes_in_flight.is_empty() {
+            events.push(event(None, plan.writes_in_flight.clone(), 1.0));
+        }
+        for &flow in &plan.rare_flows {
+            let times = windows.iter().map(|window| window.times.clone()).collect();
+            let heaviest = windows.iter().map(|window| window.weight).fold(1, u64::max);
+            events.push(event(Some(flow), times, heaviest as f64));
+        }
+        events
+    }
+
+    fn arrivals_of(&self, item: GroupItem) -> ItemWrites<'_> {
+        self.arrivals.of(item, 0..self.times.len())
+    }
+}
+
+fn rare_flow_of(case: &Case, clients: &Population) -> Option<FlowIx> {
+    clients
+        .step
+        .map(|step| step.flow)
+        .filter(|&flow| case.oversamples(flow))
 }
 
 /// The measured part of a period.
@@ -49,16 +126,16 @@ struct SamplingWindow {
 
 /// A time without a gap in the arrivals: one or more windows with their margins.
 pub(crate) struct Traffic {
-    /// It can begin before the clients of a namespace do; see [`Traffic::times_from`].
+    /// It can exceed the time in which a namespace's clients are active; see [`Traffic::within`].
     times: Range<Time>,
     /// The start of its first window. Until then, caches fill.
     measured_from: Time,
 }
 
 impl Traffic {
-    /// Its time for clients that begin at `begins`.
-    pub(crate) fn times_from(&self, begins: Time) -> Range<Time> {
-        self.times.start.max(begins)..self.times.end
+    /// Returns the part of its time in which clients are `active`.
+    pub(crate) fn within(&self, active: &Range<Time>) -> Range<Time> {
+        self.times.start.max(active.start)..self.times.end.min(active.end)
     }
 }
 
@@ -74,17 +151,18 @@ impl<'a> DrawnSample<'a> {
         let rng_stream = trial.named("sample");
 
         let mut writers = Writers::poisson(case, keys);
-        let in_flight = Windows::new(plan, &writers, &plan.writes_in_flight);
-        let draw_items = |group| DrawnItems::draw(plan, group, keys, &in_flight, rng_stream);
+        let windows = draw_windows(plan, rng_stream.named("time"));
+        let rare_events = RareEvent::list(case, plan, &writers, &windows);
+        let draw_items = |group| DrawnItems::draw(plan, group, keys, &rare_events, rng_stream);
         let items = (0..plan.items.len()).map(draw_items).collect();
 
-        let windows = draw_windows(plan, rng_stream.named("time"));
         let mut sample = DrawnSample {
             plan,
             items,
-            traffic: with_margins(&windows, plan.margin, case.duration),
+            traffic: with_margins(&windows, plan.margin),
             windows,
             rare: RareItems::default(),
+            rare_events,
         };
 
         if let Some(rule) = plan.rare_writes {
@@ -95,7 +173,10 @@ impl<'a> DrawnSample<'a> {
                 Splitter::new(case, plan, rule, &times, windows, rng_stream.named("rare"));
             for (group, drawn) in sample.items.iter().enumerate() {
                 for &item in &drawn.in_order {
-                    splitter.add(GroupItem { group, item }, drawn.weights[&item]);
+                    splitter.add(
+                        GroupItem { group, item },
+                        drawn.by_item[&item].stratum_size(),
+                    );
                 }
             }
             sample.rare = splitter.finish();
@@ -103,10 +184,10 @@ impl<'a> DrawnSample<'a> {
         Some(sample)
     }
 
-    /// The measured writes that are drawn in advance: rare ones, and those in flight at faults.
+    /// Returns the measured arrivals that are drawn in advance.
     pub(crate) fn drawn_writes(&self) -> impl Iterator<Item = &NextArrival> {
-        let in_flight = self.items.iter().flat_map(|it| &it.writes_in_flight);
-        self.rare.writes.iter().chain(in_flight)
+        let forced = self.items.iter().flat_map(|items| &items.forced_arrivals);
+        self.rare.writes.iter().chain(forced)
     }
 
     /// Whether [`DrawnSample::drawn_writes`] takes the place of the periodic writes of a key.
@@ -114,13 +195,28 @@ impl<'a> DrawnSample<'a> {
         self.rare.contains(self.item_of(namespace, key))
     }
 
-    /// Whether [`DrawnSample::drawn_writes`] takes the place of the Poisson writes of a key at a
-    /// time.
-    pub(crate) fn draws_writes_of(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> bool {
-        let item = self.item_of(namespace, key);
-        let is_in_flight = self.plan.writes_in_flight.iter().any(|it| it.contains(&at));
-        self.rare.contains(item)
-            || (is_in_flight && self.items[item.group].decided.contains(&item.item))
+    /// Returns true if [`DrawnSample::drawn_writes`] takes the place of this Poisson arrival.
+    pub(crate) fn replaces_arrival(
+        &self,
+        case: &Case,
+        clients: &Population,
+        kind: OpKind,
+        key: KeyId,
+        at: Time,
+    ) -> bool {
+        if !is_notable_arrival(case, clients, kind) {
+            return false;
+        }
+
+        let flow = rare_flow_of(case, clients);
+        let covers = |event: &RareEvent| {
+            event.flow == flow && event.times.iter().any(|times| times.contains(&at))
+        };
+        let decided = self
+            .drawn_item(clients.namespace, key)
+            .map_or(0, |item| item.decided_events);
+        self.rare.contains(self.item_of(clients.namespace, key))
+            || self.rare_events[..decided].iter().any(covers)
     }
 
     /// Whether the [`LossyPurge`](edgelag_model::case::LossyPurge) for a commit is lost; `None` if
@@ -145,24 +241,24 @@ impl<'a> DrawnSample<'a> {
             .flat_map(move |&item| sampled.keys_of(item))
     }
 
-    /// The share of the time with traffic that has passed at `now`, if clients start at `begins`.
-    pub(crate) fn share_of_traffic(&self, begins: Time, now: Time) -> f64 {
+    /// The share of the time with traffic that has passed at `now`.
+    pub(crate) fn share_of_traffic(&self, active: &Range<Time>, now: Time) -> f64 {
         let mut passed = Duration::ZERO;
         let mut all = Duration::ZERO;
         for traffic in &self.traffic {
-            let Range { start, end } = traffic.times_from(begins);
+            let Range { start, end } = traffic.within(active);
             passed += now.min(end).since(start);
             all += end.since(start);
         }
         passed.as_secs_f64() / all.as_secs_f64()
     }
 
-    /// The times without arrivals before each traffic, if clients start at `begins`.
-    pub(crate) fn gaps(&self, begins: Time) -> Vec<Range<Time>> {
+    /// The times without arrivals before each traffic.
+    pub(crate) fn gaps(&self, active: &Range<Time>) -> Vec<Range<Time>> {
         let mut gaps = Vec::new();
-        let mut paused = begins;
+        let mut paused = active.start;
         for traffic in &self.traffic {
-            let times = traffic.times_from(begins);
+            let times = traffic.within(active);
             if paused < times.start {
                 gaps.push(paused..times.start);
             }
@@ -179,10 +275,14 @@ impl<'a> DrawnSample<'a> {
         }
     }
 
-    fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+    fn drawn_item(&self, namespace: NamespaceIx, key: KeyId) -> Option<DrawnItem> {
         let GroupItem { group, item } = self.item_of(namespace, key);
-        let weight = self.items[group].weights.get(&item);
-        weight.copied().unwrap_or(0)
+        self.items[group].by_item.get(&item).copied()
+    }
+
+    fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
+        self.drawn_item(namespace, key)
+            .map_or(0, DrawnItem::stratum_size)
     }
 
     fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
@@ -190,7 +290,10 @@ impl<'a> DrawnSample<'a> {
             return 0;
         };
         let of_split = self.rare.weight(self.item_of(namespace, key), period);
-        of_split.unwrap_or_else(|| self.windows[period].weight * self.key_weight(namespace, key))
+        of_split.unwrap_or_else(|| {
+            self.drawn_item(namespace, key)
+                .map_or(0, |item| item.weight_in(&self.windows[period]))
+        })
     }
 
     /// The position of the period in whose window an instant is measured, if any.
@@ -276,12 +379,20 @@ impl Trial<'_> {
         }
     }
 
-    /// The end of the traffic that runs at `at`. In a gap, that lies in the past.
+    /// The end of the traffic that runs at `at`, without the cooldown. In a gap, that lies in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
-            Some(sample) => sample.traffic_at(at).times.end,
+            Some(sample) => sample.traffic_at(at).times.end.min(self.case.duration),
             None => self.case.duration,
         }
+    }
+
+    /// Returns when a namespace's traffic stops for good.
+    pub(crate) fn last_arrival_time(&self, namespace: NamespaceIx) -> Time {
+        let end = self.case.traffic_times(namespace).end;
+        self.sample
+            .as_ref()
+            .map_or(end, |sample| sample.traffic_at(end).times.end.min(end))
     }
 
     /// If the caches of a namespace are still filling at `now`, before time zero or before a
@@ -293,7 +404,7 @@ impl Trial<'_> {
         };
 
         let traffic = sample.traffic_at(now);
-        let times = traffic.times_from(self.case.namespaces[namespace].begins);
+        let times = traffic.within(&self.case.traffic_times(namespace));
         (now < traffic.measured_from).then_some(times.start)
     }
 }
@@ -322,17 +433,16 @@ impl Copies {
 }
 
 impl DrawnItems {
-    /// Draws the items of a group. `in_flight` has the times of [`Sample::writes_in_flight`].
+    /// Draws the items of a group.
     fn draw(
         plan: &Sample,
         group: usize,
         keys: &[ClientKeys],
-        in_flight: &Windows,
+        events: &[RareEvent],
         parent: RngStream,
     ) -> DrawnItems {
         let rankings = plan.items[group].rankings.iter();
         let orders: Vec<Order> = rankings.map(|ranking| Order::new(ranking, keys)).collect();
-        let fault_count = plan.writes_in_flight.len();
 
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
@@ -346,35 +456,20 @@ impl DrawnItems {
 
             for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
                 let width = stratum.end - stratum.start;
-                let rank = rng.random_range(stratum.clone());
-                if width == 1 || fault_count == 0 {
-                    if let Some(GroupItem { item, .. }) = owned_at(rank) {
-                        drawn.add(item, width.into());
-                    }
-                    continue;
-                }
+                let first = rng.random_range(0..width);
 
-                // One item stands for those that have no write in flight, and another for the rest.
-                let other =
-                    stratum.start + (rank - stratum.start + rng.random_range(1..width)) % width;
-                for (rank, is_written) in [(rank, false), (other, true)] {
-                    let Some(item) = owned_at(rank) else { continue };
-                    let writes = in_flight.of(item, 0..fault_count);
-                    let share = if is_written {
-                        writes.chance()
-                    } else {
-                        1.0 - writes.chance()
-                    };
-
-                    let weight = round_randomly(share * f64::from(width), &mut rng);
-                    if weight == 0 {
-                        continue;
-                    }
-                    drawn.add(item.item, weight);
-                    drawn.decided.insert(item.item);
-                    if is_written {
-                        let rng_stream = item.stream(parent.named("in flight"));
-                        drawn.writes_in_flight.extend(writes.draw_some(rng_stream));
+                // Each event needs an item of its own, and one more item has none of them.
+                let events = &events[..events.len().min(width as usize - 1)];
+                for nth in 0..=events.len() {
+                    if let Some(item) = owned_at(stratum.start + (first + nth as u32) % width) {
+                        drawn.add(
+                            item,
+                            width,
+                            &events[..nth],
+                            events.get(nth),
+                            parent,
+                            &mut rng,
+                        );
                     }
                 }
             }
@@ -382,9 +477,46 @@ impl DrawnItems {
         drawn
     }
 
-    fn add(&mut self, item: Item, weight: u64) {
-        self.in_order.push(item);
-        self.weights.insert(item, weight);
+    /// Adds an item that has none of the `absent` events, but has the `forced` one. It represents
+    /// all such items in a stratum of this `width`.
+    fn add(
+        &mut self,
+        item: GroupItem,
+        width: u32,
+        absent: &[RareEvent],
+        forced: Option<&RareEvent>,
+        parent: RngStream,
+        rng: &mut Rng,
+    ) {
+        let chance = |event: &RareEvent| event.arrivals_of(item).chance();
+        let mut drawn = DrawnItem {
+            weight: width.into(),
+            dither: 0.0,
+            decided_events: absent.len() + usize::from(forced.is_some()),
+        };
+
+        // Rounding drops the items that would count for less than one operation.
+        if drawn.decided_events > 0 {
+            let probability = forced.map_or(1.0, chance)
+                * absent
+                    .iter()
+                    .map(|event| 1.0 - chance(event))
+                    .product::<f64>();
+            let scale = forced.map_or(1.0, |event| event.time_weight);
+            drawn.weight = round_randomly(probability * drawn.weight * scale, rng) as f64 / scale;
+            drawn.dither = rng.random();
+        }
+        if drawn.weight == 0.0 {
+            return;
+        }
+
+        self.in_order.push(item.item);
+        self.by_item.insert(item.item, drawn);
+        if let Some(event) = forced {
+            let rng_stream = item.stream(parent.named("forced"));
+            self.forced_arrivals
+                .extend(event.arrivals_of(item).draw_some(rng_stream));
+        }
     }
 }
 
@@ -438,11 +570,11 @@ fn draw_windows(plan: &Sample, rng_stream: RngStream) -> Vec<SamplingWindow> {
 
 /// The traffic that the windows need. It has no gap that is shorter than the margin, because old
 /// entries would survive it.
-fn with_margins(windows: &[SamplingWindow], margin: Duration, duration: Time) -> Vec<Traffic> {
+fn with_margins(windows: &[SamplingWindow], margin: Duration) -> Vec<Traffic> {
     let mut traffic: Vec<Traffic> = Vec::new();
     for window in windows {
         let start = window.times.start.earlier_by(margin);
-        let end = (window.times.end + margin).min(duration);
+        let end = window.times.end + margin;
         match traffic.last_mut() {
             Some(last) if start <= last.times.end + margin => last.times.end = end,
             _ => traffic.push(Traffic {

@@ -74,7 +74,7 @@ impl<'a> Writers<'a> {
             return None;
         }
 
-        let writes = |kind| f64::from(leads_to_write(case, clients, kind));
+        let writes = |kind| f64::from(is_notable_arrival(case, clients, kind));
         let keys_of = case
             .step_of(clients)
             .map_or(OpKind::Write, |step| step.kind);
@@ -96,7 +96,17 @@ impl<'a> Writers<'a> {
 
     /// The share of all their arrivals that lead to a write of this key.
     pub(crate) fn share_of(&self, key: KeyId) -> f64 {
-        self.share * self.choice.mean_share(key)
+        let share = self.choice.share(key, Time::ZERO);
+        if share.at_home.is_none() {
+            return self.share * share.everywhere;
+        }
+
+        let rate: f64 = self
+            .streams
+            .iter()
+            .map(|stream| stream.per_second * share.at(stream.location))
+            .sum();
+        self.share * rate / self.per_second()
     }
 
     /// Their mean arrivals per second, of all kinds and keys.
@@ -104,8 +114,7 @@ impl<'a> Writers<'a> {
         self.streams.iter().map(|stream| stream.per_second).sum()
     }
 
-    /// Draws the kind and the location of an arrival that leads to a write. The location does not
-    /// depend on the key, so it is not that of keys with a home.
+    /// Draws the kind and the location of an arrival that leads to a write.
     pub(crate) fn draw(
         &self,
         key: KeyId,
@@ -113,7 +122,11 @@ impl<'a> Writers<'a> {
         rng_stream: RngStream,
         rng: &mut Rng,
     ) -> NextArrival {
-        let rates = self.streams.iter().map(|stream| stream.process.rate_at(at));
+        let share = self.choice.share(key, Time::ZERO);
+        let rates = self
+            .streams
+            .iter()
+            .map(|stream| stream.process.rate_at(at) * share.at(stream.location));
         let stream = self.streams[draw_position(rates, rng)];
 
         NextArrival {
@@ -161,10 +174,13 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// Whether an arrival of this kind is a write, or begins a flow with one.
-pub(crate) fn leads_to_write(case: &Case, clients: &Population, kind: OpKind) -> bool {
+/// Returns true if a sample may draw such an arrival in advance: a write, a flow with a write, or
+/// a rare flow.
+pub(crate) fn is_notable_arrival(case: &Case, clients: &Population, kind: OpKind) -> bool {
     match clients.step {
-        Some(step) => case.flows[step.flow].writing_steps().next().is_some(),
+        Some(step) => {
+            case.flows[step.flow].writing_steps().next().is_some() || case.oversamples(step.flow)
+        }
         None => kind != OpKind::Read,
     }
 }

@@ -57,10 +57,14 @@ fn untested_flows_have_not_passed() {
         r#"arrivals.poisson = "0.000001/h""#,
     );
 
-    for scenario in [nothing, never] {
+    for (scenario, code) in [(nothing, 2), (never, 3)] {
         let said = summary_of(&scenario, "--trials 2", 0).to_text(&[]);
         assert!(!said.contains("Failed flows"), "{said}");
-        summary_of(&scenario, "--trials 2 --require flow_failures<1%", 3);
+        Folder::empty()
+            .file("s.toml", &scenario)
+            .edgelag("run s.toml --trials 2 --require flow_failures<1%")
+            .run()
+            .exits(code);
     }
 }
 

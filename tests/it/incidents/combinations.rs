@@ -283,3 +283,25 @@ fn an_ongoing_outage_is_not_a_slow_recovery() {
         assert_eq!(run.exit_code, 0, "{}", run.text());
     }
 }
+
+/// The backlog is gone at 210 s, long before the errors start.
+#[test]
+fn later_faults_do_not_hide_a_slow_recovery() {
+    let faults = "
+        fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }
+        fault.a = { what.site-slow = { at = 'IAD', added = '1us' }, start = '100s', for = '300s' }
+        fault.b = { what.site-slow = { at = 'IAD', added = '1us' }, start = '195s', for = '100s' }
+        fault.c.what.store-errors = { namespaces = ['db'], share = '5%' }
+        fault.c.start = '350s'
+        fault.c.for = '50s'
+    ";
+    run(&[SERVER, faults], "--duration 10min").assert_within("", "recovery", 80.0..=105.0);
+}
+
+/// The crash causes the errors until 90 s, and recovery from it takes only the 2 s of lag.
+#[test]
+fn a_failover_is_not_the_recovery_from_a_harmless_fault() {
+    let harmless =
+        "fault.f = { what.site-slow = { at = 'IAD', added = '1us' }, start = '50s', for = '12s' }";
+    run(&[PRIMARY, CRASH, harmless], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
+}

@@ -79,6 +79,23 @@ fn stated_numbers(line: &str) -> Vec<String> {
         .collect()
 }
 
+/// Scales the default timeout down for trials of a few nanoseconds. Their billions of requests per
+/// second would otherwise continue until the last retry, many seconds later.
+fn with_scaled_timeouts(sample: &Sample) -> Option<Sample> {
+    let case = sample.case();
+    let mut scaled: Option<Sample> = None;
+    for namespace in &case.namespaces {
+        if namespace
+            .timeout
+            .is_some_and(|timeout| timeout.as_nanos() > 1_000 * case.duration.as_nanos())
+        {
+            let setting = format!("namespace.{}.timeout = '1us'", namespace.name);
+            scaled = Some(scaled.as_ref().unwrap_or(sample).with(&setting));
+        }
+    }
+    scaled
+}
+
 /// Returns the number of harms.
 fn assert_sound(sample: &Sample) -> usize {
     let mut folder = Folder::empty().file("s.toml", sample.text());
@@ -99,7 +116,12 @@ fn assert_sound(sample: &Sample) -> usize {
             .iter()
             .any(|it| line.contains(it));
         for number in stated_numbers(line).iter().filter(|_| !has_obstacle) {
-            assert!(tables.contains(number), "no {number} in the table:\n{text}");
+            // A range can start at a zero that the table spells out.
+            let is_spelled_out = number == "0" && tables.contains("none seen");
+            assert!(
+                is_spelled_out || tables.contains(number),
+                "no {number} in the table:\n{text}"
+            );
         }
     }
 
@@ -130,6 +152,8 @@ fn assert_sound(sample: &Sample) -> usize {
 #[ignore = "slow"]
 fn a_summary_agrees_with_its_table_has_every_harm_and_fits_100_columns() {
     let mut harms = 0;
-    runs().check(100, |sample| harms += assert_sound(sample));
+    runs().check(100, |sample| {
+        harms += assert_sound(with_scaled_timeouts(sample).as_ref().unwrap_or(sample))
+    });
     assert!(harms > 30, "only {harms} harms");
 }

@@ -16,18 +16,13 @@ fn run(text: String, code: i32) -> Folder {
     folder
 }
 
-/// By hand: reads take 80 ms, and nobody has a session.
+/// By hand: reads take 80 ms, and no run proves a maximum.
 #[test]
 fn the_exit_code_is_that_of_the_worst_status() {
     for (threshold, code, status, reason) in [
         ("read.p99 < 81ms", 0, "pass", ""),
         ("read.p99 < 79ms", 1, "fail", ""),
-        (
-            "read_your_writes_violations == 0",
-            3,
-            "inconclusive",
-            "untested",
-        ),
+        ("read.max < 1s", 3, "inconclusive", "not_guaranteed"),
     ] {
         let rows = run(requiring(&[threshold, "stale_rate == 0"], EXACT), code).table(THRESHOLDS);
         assert_eq!(&rows[0]["status"], status);

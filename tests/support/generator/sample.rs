@@ -90,19 +90,21 @@ impl Sample {
     fn load(&self) -> Result<Scenario, Refusal> {
         let text = self.text();
         let read_file = |name: &str| self.open(name);
-        scenario::load(SCENARIO_FILE, text.as_bytes(), &[], &read_file).map_err(|failure| {
-            let keys = failure
-                .diagnostics
-                .iter()
-                .filter_map(|error| failure.sources.locate(&error.primary.span))
-                .filter(|span| span.name == SCENARIO_FILE)
-                .map(|span| last_key(&text[..span.range.end]).to_owned())
-                .collect();
-            Refusal {
-                message: failure.to_string(),
-                keys,
-            }
-        })
+        scenario::load(SCENARIO_FILE, text.as_bytes(), &[], &read_file)
+            .map(with_short_cooldown)
+            .map_err(|failure| {
+                let keys = failure
+                    .diagnostics
+                    .iter()
+                    .filter_map(|error| failure.sources.locate(&error.primary.span))
+                    .filter(|span| span.name == SCENARIO_FILE)
+                    .map(|span| last_key(&text[..span.range.end]).to_owned())
+                    .collect();
+                Refusal {
+                    message: failure.to_string(),
+                    keys,
+                }
+            })
     }
 
     /// Only a variation can be invalid.
@@ -131,6 +133,18 @@ fn settles_slowly(case: &Case) -> bool {
     let mut settling_times = case.namespaces.iter().map(|it| Time::ZERO.since(it.begins));
     settling_times
         .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
+}
+
+/// Limits the cooldown to half a trial. Generated waits can last for hours, and the properties hold
+/// for a cooldown of any length.
+fn with_short_cooldown(mut scenario: Scenario) -> Scenario {
+    for case in &mut scenario.cases {
+        let limit = case.duration.since(Time::ZERO).half();
+        for namespace in &mut case.namespaces {
+            namespace.cooldown = namespace.cooldown.min(limit);
+        }
+    }
+    scenario
 }
 
 /// The key, or the start of a key, in the last line of a text.

@@ -17,13 +17,15 @@ use super::{Scan, Signal, allowed_excess};
 use crate::trials::CaseTrials;
 
 /// Damage that stops this soon after a fault ends was caused by that fault.
-const PROMPT_SECONDS: f64 = 5.0;
+const PROMPT: Duration = Duration::from_nanos(5_000_000_000);
 
 /// The time from the end of an incident until the faults that outlast it have ended.
 pub(super) struct Overlap {
     pub(super) times: Range<Time>,
     /// The next start of any incident, or [`Time::NEVER`].
     next_start: Time,
+    /// Whether one of those faults started during the incident. Its failover looks like a recovery.
+    has_new_fault: bool,
 }
 
 impl Overlap {
@@ -36,15 +38,16 @@ impl Overlap {
             .flat_map(Incident::periods);
 
         let mut overlaps = Vec::new();
-        for &Range { end, .. } in temporary.flat_map(Incident::periods) {
+        for &Range { start, end } in temporary.flat_map(Incident::periods) {
             let active = faults.clone().filter(|fault| fault.contains(&end));
-            if let Some(last_end) = active.map(|fault| fault.end).max() {
+            if let Some(last_end) = active.clone().map(|fault| fault.end).max() {
                 let starts = incidents
                     .iter()
                     .flat_map(Incident::periods)
                     .map(|period| period.start);
                 overlaps.push(Overlap {
                     times: end..last_end,
+                    has_new_fault: active.clone().any(|fault| fault.start >= start),
                     next_start: starts
                         .filter(|&start| start > end)
                         .min()
@@ -73,30 +76,29 @@ impl Overlap {
         let undisturbed = calm_until(self.next_start.min(self.times.end));
         let [whole, undisturbed] = [&whole, &undisturbed].map(|episode| Scan { episode, ..last });
 
-        let overlap_seconds = self.times.end.since(self.times.start).as_secs_f64();
         let is_worsening = signals
             .iter()
-            .any(|signal| self.trend(signal, last) == Trend::Rising);
+            .any(|signal| self.trend(signal, last, self.times.end) == Trend::Rising);
         for signal in signals {
-            let own = std::slice::from_ref(signal);
-            if undisturbed.time_to_baseline(signal, None) < Duration::MAX {
-                keep_longer(time, undisturbed.recovery_time(own, trials));
-                continue;
-            }
+            let is_undisturbed = undisturbed.time_to_baseline(signal, None) < Duration::MAX;
+            let scan = if is_undisturbed { undisturbed } else { whole };
+            let from_own_end = scan.recovery_time(std::slice::from_ref(signal), trials);
+            let damage_end = self.times.start + scan.time_to_baseline(signal, None);
 
-            let from_own_end = whole.recovery_time(own, trials);
-            if self.trend(signal, last) == Trend::Falling {
+            let is_leftover = (is_undisturbed && !self.has_new_fault)
+                || self.trend(signal, last, damage_end.min(self.times.end)) == Trend::Falling;
+            let is_explained = damage_end + PROMPT >= self.times.end
+                && (is_worsening || damage_end <= self.times.end + PROMPT);
+            if is_leftover {
                 keep_longer(time, from_own_end);
-            } else if !is_worsening && (from_own_end.value - overlap_seconds).abs() > PROMPT_SECONDS
-            {
+            } else if !is_explained {
                 cover(time, from_own_end);
             }
         }
     }
 
-    /// Compares the last two quarters of the overlap.
-    fn trend(&self, signal: &Signal, scan: Scan) -> Trend {
-        let end = self.times.end;
+    /// Compares the last two quarters of the time from the incident's end to `end`.
+    fn trend(&self, signal: &Signal, scan: Scan, end: Time) -> Trend {
         let quarter = end.since(self.times.start).half().half();
         let middle = end.earlier_by(quarter);
 

@@ -23,7 +23,7 @@ mod typical_weights;
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, KeyId, PopulationIx, Time};
+use edgelag_base::{Duration, FlowIx, KeyId, PopulationIx, Time};
 
 use super::{Case, Item};
 use crate::workload::OpKind;
@@ -50,6 +50,9 @@ pub struct Sample {
     /// The times in which a write is caught by the start of a fault; ascending and disjoint. Each
     /// stratum has one key that is not written then, and can have a second one that is.
     pub writes_in_flight: Vec<Range<Time>>,
+    /// The flows that hardly any randomly drawn key would have. Likewise, each stratum can have an
+    /// extra key on which such a flow starts in a measured window. Empty with `rare_writes`.
+    pub rare_flows: Vec<FlowIx>,
     /// Whether limited caches become as full as with all the time. If not, their hits are still
     /// true, but their evictions and their contents are not known.
     pub fills_caches: bool,
@@ -186,6 +189,13 @@ impl SampledPeriod {
 }
 
 impl Case {
+    /// Returns true if a flow is one of [`Sample::rare_flows`].
+    pub fn oversamples(&self, flow: FlowIx) -> bool {
+        self.sample
+            .as_ref()
+            .is_some_and(|sample| sample.rare_flows.contains(&flow))
+    }
+
     /// Whether trials measure the evictions of limited caches.
     pub fn measures_evictions(&self) -> bool {
         let sample = self.sample.as_ref();

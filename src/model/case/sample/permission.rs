@@ -26,6 +26,9 @@ const SAFE_SHARE: f64 = 0.5;
 /// by at most half of one. With this many TTLs between writes, that is 1%.
 const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
 
+/// With purges by tag, a sample keeps all keys and only thins their reads. More keys cost too much.
+const MAX_TAGGED_KEYS: usize = 10_000;
+
 /// Why a sample cannot leave out some operations of a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SamplingObstacle {
@@ -100,7 +103,7 @@ impl Case {
             let is_regular = |it: &Stream| {
                 it.is_regular() && (it.process.is_poisson() || it.process.period().is_some())
             };
-            clients.streams.iter().all(is_regular) && !clients.has_home_keys()
+            clients.streams.iter().all(is_regular) && !clients.has_shifting_keys()
         };
         let mut writers = self.namespace_indices().flat_map(|it| self.writers(it));
 
@@ -236,6 +239,9 @@ impl Case {
                 steps.any(|step| step.key.of > 1) || quota.is_some_and(|it| it.partitions > 1)
             }
             Dependence::LogToken => namespace.policy.initial_leader().is_some(),
+            Dependence::Tags => {
+                omission == Omission::QuietTime || namespace.catalog.count() > MAX_TAGGED_KEYS
+            }
             Dependence::RetryBudget => namespace.may_fail,
             // The simulation makes up for absent reads in the log if it knows their rate.
             Dependence::ReadsInLog => omission == Omission::HotReads || namespace.has_caches(),
@@ -263,7 +269,6 @@ impl Case {
             | Dependence::LatestKeys
             | Dependence::StickyRoutes
             | Dependence::PrimaryAfterWrite
-            | Dependence::Tags
             | Dependence::SharedConfirmations
             | Dependence::UseCounts
             | Dependence::Sessions

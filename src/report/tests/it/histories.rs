@@ -126,7 +126,9 @@ fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
 }
 
 fn assert_naive_verdicts(cases: usize) {
+    // The naive checker is slow on long histories, and a warm-up would be part of them.
     let scenarios = with_users()
+        .replace("start", "cold")
         .replicas(3..=3)
         .policies(&[
             policy::single,

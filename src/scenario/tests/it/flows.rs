@@ -223,7 +223,8 @@ fn flows_are_under_way_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// The settling time is the TTL or the wait, and one second for the lag.
+/// The settling time is the wait, or the TTL and one second for the lag. The network adds less than
+/// a second.
 #[test]
 fn only_the_namespaces_of_a_flow_begin_together() {
     let text = formatdoc! {"
@@ -233,6 +234,7 @@ fn only_the_namespaces_of_a_flow_begin_together() {
         replication.single = {{}}"};
     let cached = "namespace.pages.cache.edge.ttl=20s";
     let waiting = "client.visitors.steps.2.after=30s";
+    let leads = |case: &_| leads(case).into_iter().map(f64::floor).collect::<Vec<_>>();
 
     assert_eq!(leads(&with_settings(&text, &[])), [0.0; 3]);
     assert_eq!(
@@ -243,7 +245,7 @@ fn only_the_namespaces_of_a_flow_begin_together() {
     let brief = "client.visitors.steps.2.after=500ms";
     assert_eq!(leads(&with_settings(&text, &[brief])), [0.0; 3]);
     assert_eq!(leads(&with_settings(&text, &[cached])), [21.0, 21.0, 0.0]);
-    assert_eq!(leads(&with_settings(&text, &[waiting])), [31.0, 31.0, 0.0]);
+    assert_eq!(leads(&with_settings(&text, &[waiting])), [30.0, 30.0, 0.0]);
     assert_eq!(
         leads(&with_settings(&text, &[waiting, "start=cold"])),
         [0.0; 3]

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
-use edgelag_model::case::Case;
 use edgelag_model::replication::Applied;
 
 use super::Oracle;
@@ -303,17 +302,15 @@ impl ReplicaGroup<'_> {
         let Oracle::Live(ledger) = &mut self.commits.oracle else {
             return;
         };
-        let Case {
-            warmup, duration, ..
-        } = *trial.case;
+
         self.commits.lost_writes.for_each_commit(ledger, |key, at| {
-            if at >= warmup {
+            if trial.case.measures_commit(self.index, at) {
                 tally.count_lost_write(at, trial.weight(self.index, key, at));
             }
         });
 
         // After the last window of a sample, no write could have replaced them.
-        let end = trial.traffic_until(duration);
+        let end = trial.traffic_until(trial.case.duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_of_all(key);
             let verdict = ledger.check(key, newest, end, end);

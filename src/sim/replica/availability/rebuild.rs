@@ -59,7 +59,7 @@ impl ReplicaGroup<'_> {
         }
 
         // Retries stop at the end of the trial, so that the trial ends.
-        if is_data_left && context.now() < context.trial.case.duration {
+        if is_data_left && context.now() < context.trial.case.traffic_times(self.index).end {
             None
         } else {
             Some(Duration::ZERO)

@@ -132,6 +132,7 @@ fn queues_follow_littles_law() {
 #[test]
 fn waits_grow_at_an_overloaded_server() {
     let text = scenario()
+        .top_level("start = 'cold'")
         .trials(2)
         .times("0s", "200ms")
         .replicas("here", "single = {}")

@@ -43,7 +43,7 @@ fn a_machine_answers_no_more_than_its_processors_can() {
     }
 }
 
-/// The median time in seconds without an answered write after the loss of the leader, in 200
+/// The mean time in seconds without an answered write after the loss of the leader, in 200
 /// trials.
 fn failover(preset: &str, leader: &str) -> f64 {
     let outage =
@@ -60,9 +60,12 @@ fn failover(preset: &str, leader: &str) -> f64 {
         "warmup=1s",
         "duration=45s",
     ];
+
+    // Downtime has the longest election, whereas failed requests are a mean.
     show(preset, &settings)
-        .write("longest_outage", "per_incident")
+        .write("failed_requests", "per_incident")
         .value
+        / 10.0
 }
 
 /// MongoDB notices the loss after 10 s, and has a new primary within 12 s in the median.

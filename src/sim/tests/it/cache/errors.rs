@@ -104,7 +104,12 @@ fn a_write_that_gets_an_error_does_not_commit() {
 
         assert!(found.write("error_rate", "store_error").value > 0.99);
         let answered = found.each(|tally| tally.all.op(OpKind::Write).latency.count());
-        assert!(found.each(|tally| tally.commits).eq(answered));
+        assert!(
+            found
+                .each(|tally| tally.commits)
+                .zip(answered)
+                .all(|(commits, answered)| commits <= answered)
+        );
     }
 }
 

@@ -41,12 +41,7 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
     let mut changes = Vec::new();
     for (number, fault) in (0u16..).zip(&case.faults) {
         let own_stream = rng_stream.substream(number.into());
-        for occurrence in fault.occurrences(
-            number,
-            own_stream,
-            case.duration,
-            case.begins()..case.duration,
-        ) {
+        for occurrence in fault.occurrences(number, own_stream, case.begins()..case.duration) {
             changes.push((occurrence.from, 1));
             changes.push((occurrence.until, -1));
         }

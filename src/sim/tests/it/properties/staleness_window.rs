@@ -3,6 +3,7 @@
 use edgelag_experiment::{self as experiment, Row};
 use edgelag_model::case::{MetricName, Stat};
 use edgelag_model::workload::OpKind;
+use edgelag_sim::oracle::Cause;
 use edgelag_sim::record_trial;
 use edgelag_test_support::generator::{Feature, Sample, Scenarios};
 
@@ -70,6 +71,12 @@ fn check_windows(sample: &Sample) -> usize {
 
         for write in observations.namespaces[namespace].spread.by_time_taken() {
             for read in &history.records {
+                // Windows are censored at the end of the trial, and only a lost write reopens one later.
+                let is_loss = read.cause().is_some_and(Cause::is_loss);
+                if read.begun >= case.duration || (read.ended() >= case.duration && !is_loss) {
+                    continue;
+                }
+
                 let misses = read.staleness().is_some_and(|staleness| {
                     if merges {
                         staleness.first_missed == write.committed

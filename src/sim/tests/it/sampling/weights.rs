@@ -58,6 +58,18 @@ fn with_weight(case: &Case, weight: u64) -> Option<Observations> {
         remove_empty(&mut counts.segments);
     }
 
+    for flow in &mut found.flows {
+        for tally in flow
+            .segments
+            .iter_mut()
+            .flatten()
+            .map(Box::as_mut)
+            .chain([&mut flow.total])
+        {
+            tally.weights = WeightSums::default();
+        }
+    }
+
     Some(found)
 }
 

@@ -147,7 +147,7 @@ fn exactly_the_writes_outside_the_surviving_history_are_lost() {
                     let before = held.get(&primary.expect("a primary is a replica"));
                     previous.insert(version.number(), before.copied().unwrap_or(0));
                 }
-                StepKind::Committed { version } if step.at >= case.warmup => {
+                StepKind::Committed { version } if case.measures_commit(NAMESPACE, step.at) => {
                     lost.push(version.number());
                 }
                 StepKind::Promoted { .. } => promotions += 1,

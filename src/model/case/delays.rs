@@ -1,0 +1,397 @@
+//! Lists every delay through which one operation can affect a later one.
+//!
+//! Warm-up, cooldown, sampling margins, and staleness bounds all add up these delays, and give
+//! silently wrong results if one is missing. So this module destructures each configuration struct
+//! without `..`, and a new setting doesn't compile until it's classified here.
+//! [`TierSpec::lifetimes`](crate::cache::TierSpec::lifetimes) does the same for cache entries.
+
+use edgelag_base::dist::Dist;
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
+
+use super::{Case, ChangeStream, Flow, FlowStep, Namespace, Population};
+use crate::cache::PurgeSpec;
+use crate::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
+use crate::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
+use crate::network::Leg;
+use crate::station::ServerRole;
+use crate::workload::OpKind;
+
+/// Planning allows one of this many random delays to be longer than assumed.
+const PLANNED_DRAWS: f64 = 1_000.0;
+
+/// A request travels to its coordinator, on to the replicas, and all the way back.
+const HOPS_PER_REQUEST: u32 = 4;
+
+/// Even if half of all attempts conflict, only one update in a thousand retries more often.
+const PLANNED_CONFLICTS: u8 = 10;
+
+/// The longest delay of each kind in one namespace.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Delays {
+    /// From the start of an operation or flow to its last response, including network time,
+    /// service, think time, waits, and retries.
+    pub operation: Duration,
+    /// How long a request can wait for a response that never comes.
+    pub timeout: Duration,
+    /// The service time of one read plus one write at a replica.
+    pub replica_service: Duration,
+    /// The service time of one hit plus one fill, summed over the cache tiers.
+    pub cache_service: Duration,
+    /// From a commit until all replicas serve the write, excluding network time. `None` if the
+    /// policy has no such limit, as with gossip.
+    pub replication: Option<Duration>,
+    /// From a commit in the source namespace until its change is sent here.
+    pub change_stream: Duration,
+    /// From a commit until its first purge takes effect, excluding network time.
+    pub purge: Duration,
+    /// From the first purge to its repetition.
+    pub purge_repeat: Duration,
+    /// How long a write can win against later ones, because clocks differ.
+    pub clock_skew: Duration,
+    /// How much that skew grows over the whole trial.
+    pub clock_drift: Duration,
+    /// How long a write sends its user's reads to the primary.
+    pub pin: Duration,
+    /// From a write until its value expires. Zero if none does.
+    pub expiry: Duration,
+    /// The length of one occurrence of a random fault.
+    pub random_fault: Duration,
+}
+
+impl Delays {
+    /// Returns the delays to plan a trial with, which take each distribution at its p99.9 or more.
+    pub fn planned(case: &Case, index: NamespaceIx) -> Delays {
+        DelayEstimator {
+            case,
+            draws: PLANNED_DRAWS,
+            quantile: planned_quantile,
+        }
+        .delays(index)
+    }
+
+    /// Returns upper bounds that at most one of this many `draws` exceeds.
+    pub(super) fn bounded(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
+        DelayEstimator {
+            case,
+            draws,
+            quantile: Dist::rare,
+        }
+        .delays(index)
+    }
+}
+
+struct DelayEstimator<'a> {
+    case: &'a Case,
+    draws: f64,
+    quantile: fn(&Dist<Duration>, f64) -> Duration,
+}
+
+impl DelayEstimator<'_> {
+    fn delays(&self, index: NamespaceIx) -> Delays {
+        let namespace = &self.case.namespaces[index];
+        let Namespace {
+            policy,
+            change_stream,
+            conflicts,
+            timeout,
+            // The methods below read these.
+            placement: _,
+            local: _,
+            edge: _,
+            upper: _,
+            stations: _,
+            populations: _,
+            updates: _,
+            may_fail: _,
+            // It's never longer than `timeout`.
+            write_timeout: _,
+            // How long these take depends on the load, which the planner estimates.
+            catch_up: _,
+            quota: _,
+            limited_tiers: _,
+            // The planner sets these.
+            begins: _,
+            cooldown: _,
+            exhausted: _,
+            // These delay no simulated operation.
+            name: _,
+            catalog: _,
+            list_ttl: _,
+            receivers: _,
+            visibility: _,
+            limits: _,
+            price: _,
+            has_faults: _,
+        } = namespace;
+
+        let replication = policy.rare_lag(self.draws)
+            + policy.commit_notice()
+            + policy.age_of_reads().unwrap_or_default();
+        let mut delays = Delays {
+            timeout: timeout.unwrap_or_default(),
+            replica_service: self.service(namespace, ServerRole::Replicas),
+            cache_service: self.service(namespace, ServerRole::Edge)
+                + self.service(namespace, ServerRole::Upper),
+            replication: (replication < Duration::MAX).then_some(replication),
+            ..Delays::default()
+        };
+
+        if let Some(ChangeStream {
+            lag,
+            batch,
+            source: _,
+            unordered: _,
+            overwrites: _,
+        }) = change_stream
+        {
+            delays.change_stream = self.longest(lag.as_ref()) + *batch;
+        }
+        if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = conflicts {
+            delays.clock_skew = clocks.usual_greatest_difference(Duration::ZERO);
+            delays.clock_drift = clocks
+                .usual_greatest_difference(self.case.duration.since(Time::ZERO))
+                - delays.clock_skew;
+        }
+        for purge in namespace.tiers().filter_map(|tier| tier.purge.as_ref()) {
+            self.add_purge(&mut delays, purge);
+        }
+
+        let mut request =
+            self.network_time(namespace) + delays.replica_service + delays.cache_service;
+        for (_, fault) in self.case.faults_affecting(index) {
+            request = request.max(self.add_fault(&mut delays, fault, namespace));
+        }
+        for clients in self.case.clients(index) {
+            self.add_clients(&mut delays, clients, request);
+        }
+        delays
+    }
+
+    fn add_purge(&self, delays: &mut Delays, purge: &PurgeSpec) {
+        let PurgeSpec {
+            batch,
+            delay,
+            repeat_after,
+            by: _,
+            soft: _,
+            loss: _,
+            lease: _,
+        } = purge;
+
+        delays.purge = delays.purge.max(*batch + self.longest(delay.as_ref()));
+        delays.purge_repeat = delays.purge_repeat.max(repeat_after.unwrap_or_default());
+    }
+
+    /// Adds a fault that is part of the steady state, and returns how slow it can make a request.
+    fn add_fault(&self, delays: &mut Delays, fault: &Fault, namespace: &Namespace) -> Duration {
+        let Fault {
+            effect,
+            schedule,
+            detection_time: _,
+            name: _,
+            location: _,
+            kind: _,
+        } = fault;
+
+        match schedule {
+            // A trial contains the whole incident, including its detection.
+            Schedule::At { .. } => return Duration::ZERO,
+            Schedule::Always => {}
+            Schedule::Drawn { duration, rate: _ } => {
+                delays.random_fault = delays.random_fault.max(self.longest(Some(duration)));
+            }
+        }
+
+        match *effect {
+            FaultEffect::Slow { added, factor, .. }
+            | FaultEffect::Link {
+                impairment: LinkImpairment::Slow { added, factor },
+                ..
+            } => {
+                let usual =
+                    self.network_time(namespace) + delays.replica_service + delays.cache_service;
+                Duration::from_nanos_f64(factor * usual.as_nanos() as f64)
+                    + added * HOPS_PER_REQUEST
+            }
+            FaultEffect::Clock { ahead, .. } => {
+                delays.clock_skew += Duration::from_nanos_f64(ahead.abs());
+                Duration::ZERO
+            }
+            FaultEffect::Link { .. }
+            | FaultEffect::Site { .. }
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. }
+            | FaultEffect::Replicas { .. } => Duration::ZERO,
+        }
+    }
+
+    fn add_clients(&self, delays: &mut Delays, clients: &Population, request: Duration) {
+        let Population {
+            step,
+            expires,
+            sessions,
+            timeout,
+            token,
+            // `operation_time` reads these.
+            namespace: _,
+            mix: _,
+            think: _,
+            access_delay: _,
+            retries: _,
+            // A hedge leaves while the first request is still in flight.
+            hedge: _,
+            // These hold no delays.
+            name: _,
+            at: _,
+            streams: _,
+            trace: _,
+            read_keys: _,
+            write_keys: _,
+            miss_writers: _,
+            fills_misses_of: _,
+        } = clients;
+
+        let operation = match step {
+            Some(step) => self.flow_time(&self.case.flows[step.flow], request),
+            None => self.operation_time(clients, request),
+        };
+        let timeout = (*timeout).max(token.and_then(|token| token.timeout));
+        let pin = sessions
+            .as_ref()
+            .and_then(|sessions| sessions.primary_after_write);
+
+        delays.operation = delays.operation.max(operation);
+        delays.timeout = delays.timeout.max(timeout.unwrap_or_default());
+        delays.pin = delays.pin.max(pin.unwrap_or_default());
+        delays.expiry = delays.expiry.max(self.longest(expires.as_ref()));
+    }
+
+    fn operation_time(&self, clients: &Population, request: Duration) -> Duration {
+        let namespace = &self.case.namespaces[clients.namespace];
+
+        let mut time = request + self.within_trial(self.longest(clients.access_delay.as_ref()) * 2);
+        if let Some(retries) = clients.retries
+            && namespace.may_fail
+        {
+            // Without faults, the store rejects a request at once instead of letting it time out.
+            let store_timeout = if namespace.has_faults {
+                namespace.timeout
+            } else {
+                None
+            };
+            let timeout = clients.timeout.or(store_timeout).unwrap_or_default();
+            time += retry_time(time.max(timeout), retries);
+        }
+
+        if clients.mix.share(OpKind::Update) > 0.0 {
+            time = time * 2 + self.longest(clients.think.as_ref());
+            if let UpdatesSpec::CompareAndSet(mut retries) = namespace.updates {
+                retries.retries = retries.retries.min(PLANNED_CONFLICTS);
+                time += retry_time(time, retries);
+            }
+        }
+        time
+    }
+
+    fn flow_time(&self, flow: &Flow, request: Duration) -> Duration {
+        let mut time = Duration::ZERO;
+        for step in &flow.steps {
+            let FlowStep {
+                population,
+                after,
+                retries,
+                fallback,
+                // These hold no delays.
+                namespace: _,
+                kind: _,
+                at: _,
+                keys: _,
+                key: _,
+                key_name: _,
+                requirement: _,
+            } = step;
+
+            let attempt = self.operation_time(&self.case.populations[*population], request);
+            time += self.longest(after.as_ref()) + attempt;
+            if let Some(retries) = *retries {
+                time += retry_time(attempt, retries);
+            }
+            if fallback.is_some() {
+                time += attempt;
+            }
+        }
+        time
+    }
+
+    /// Returns the time that one request spends in the network.
+    fn network_time(&self, namespace: &Namespace) -> Duration {
+        let case = self.case;
+        let clients = namespace
+            .populations
+            .iter()
+            .flat_map(|&index| &case.populations[index].at);
+        let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
+
+        // The way through one replica is at least as long as any direct link.
+        let hub = namespace.placement.at[0];
+        let mut hop = Duration::ZERO;
+        for &other in clients.chain(uppers).chain(&namespace.placement.at) {
+            for leg in Leg::ALL {
+                hop = hop.max(case.network.link_delay(leg, other, hub).least());
+            }
+        }
+
+        self.within_trial(hop * HOPS_PER_REQUEST + case.network.rare_extra_delay(self.draws))
+    }
+
+    /// Caps a network delay. A trial that's shorter than one message has no steady state to reach.
+    fn within_trial(&self, delay: Duration) -> Duration {
+        delay.min(self.case.duration.since(Time::ZERO))
+    }
+
+    /// Sums the longest service times of a role's two kinds of work.
+    fn service(&self, namespace: &Namespace, role: ServerRole) -> Duration {
+        let [first, second] = role.kinds().map(|kind| {
+            (0..namespace.stations.len())
+                .filter_map(|at| namespace.station(role, kind, LocationIx::from_position(at)))
+                .map(|station| self.longest(self.case.stations[station].service.of(kind)))
+                .max()
+                .unwrap_or_default()
+        });
+        first + second
+    }
+
+    fn longest(&self, delay: Option<&Dist<Duration>>) -> Duration {
+        delay.map_or(Duration::ZERO, |delay| (self.quantile)(delay, self.draws))
+    }
+}
+
+/// Returns the time that all retries and their backoff add to a first attempt.
+fn retry_time(attempt: Duration, retries: Retries) -> Duration {
+    let mean_backoff: f64 = (0..retries.retries)
+        .map(|earlier| retries.mean_backoff_nanos(earlier))
+        .sum();
+    attempt * retries.retries.into()
+        + Duration::from_nanos_f64((1.0 + retries.jitter.share()) * mean_backoff)
+}
+
+/// Returns the value that one of this many `draws` exceeds, or a rarer one if that carries much of
+/// the mean. A lag of an hour in 1 of 2,000 writes causes more stale reads than all the short ones.
+fn planned_quantile(delay: &Dist<Duration>, draws: f64) -> Duration {
+    const MAX_OMITTED_MEAN: f64 = 0.25;
+    const MAX_DRAWS: f64 = 1e6;
+
+    let points = delay.discretized();
+    let mean: f64 = points
+        .iter()
+        .map(|point| point.probability * point.value)
+        .sum();
+
+    let (mut tail, mut tail_mean) = (0.0, 0.0);
+    let found = points.iter().find(|point| {
+        tail += point.probability;
+        tail_mean += point.probability * point.value;
+        tail * draws >= 1.0 || (tail * MAX_DRAWS >= 1.0 && tail_mean > MAX_OMITTED_MEAN * mean)
+    });
+    Duration::from_nanos_f64(found.map_or(0.0, |point| point.value))
+}

@@ -1,0 +1,228 @@
+//! Questions that get a wrong answer, or none, from trials that are too short or too few.
+//!
+//! Each scenario file derives its true value in a comment.
+
+use serde_json::Value;
+
+use edgelag_test_support::repository::root;
+
+use crate::edgelag::Folder;
+
+/// The name, verdict, and true value of each scenario.
+const QUESTIONS: [(&str, &str, f64); 10] = [
+    ("failover-utilization-too-low", "fail", 0.84),
+    ("keys-start-in-step", "fail", 0.0534),
+    ("long-wait-outlasts-trial", "fail", 0.0161),
+    ("longest-outage-is-only-observed", "fail", 20.0),
+    ("random-outages-undecided", "pass", 0.00309),
+    ("rare-flow-is-dropped", "fail", 1.0),
+    ("rare-stall", "fail", 0.7),
+    ("rare-writes-and-fault-undecided", "fail", 0.00176),
+    ("retries-hide-overload", "fail", 0.1667),
+    ("think-time-outlasts-trial", "fail", 0.0582),
+];
+
+fn scenario(name: &str) -> String {
+    std::fs::read_to_string(root().join(format!("tests/it/sizing/{name}.toml"))).unwrap()
+}
+
+fn run(scenario: &str, options: &str) -> Value {
+    let folder = Folder::empty().file("s.toml", scenario);
+    let ran = folder
+        .edgelag(&format!("run s.toml --format json {options}"))
+        .run();
+    assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
+    ran.json()
+}
+
+fn first_threshold(scenario: &str, options: &str) -> Value {
+    run(scenario, options)["thresholds"][0].take()
+}
+
+fn metric<'a>(results: &'a Value, name: &str) -> &'a Value {
+    let mut metrics = results["metrics"].as_array().unwrap().iter();
+    metrics
+        .find(|entry| entry["metric"] == name)
+        .unwrap_or_else(|| panic!("no `{name}` in {results}"))
+}
+
+/// Returns the confidence interval at twice its width, which chance practically never exceeds.
+fn wide_interval(entry: &Value) -> std::ops::RangeInclusive<f64> {
+    let [value, low, high] = ["value", "ci_lo", "ci_hi"]
+        .map(|field| entry[field].as_f64().unwrap_or_else(|| panic!("{entry}")));
+    2.0 * low - value..=2.0 * high - value
+}
+
+#[track_caller]
+fn assert_covers(entry: &Value, truth: f64) {
+    assert!(
+        wide_interval(entry).contains(&truth),
+        "{truth} is not in {entry}"
+    );
+}
+
+fn assert_right_verdicts(seed: u32) {
+    let options = format!("--seed {seed}");
+    for (name, verdict, truth) in QUESTIONS {
+        let check = first_threshold(&scenario(name), &options);
+        assert_eq!(check["status"], verdict, "{name}, seed {seed}: {check}");
+        assert_covers(&check, truth);
+    }
+
+    let race = first_threshold(&scenario("rare-purge-race"), &options);
+    assert_ne!(race["status"], "pass", "seed {seed}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_question_gets_its_right_verdict() {
+    assert_right_verdicts(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn before_release_each_question_gets_its_right_verdict_on_any_seed() {
+    (2..=10).for_each(assert_right_verdicts);
+}
+
+#[test]
+fn an_unused_revalidation_window_needs_no_warm_up() {
+    let results = run(&scenario("long-stale-while-revalidate-is-refused"), "");
+    assert_covers(metric(&results, "stale_rate"), 0.395);
+}
+
+/// Each key is read 5 times per second, and purged by its own writes and one other key's. So in one
+/// cache, 0.002 of every 5.002 reads miss, and fewer than 1% more because of the TTL.
+#[test]
+#[ignore = "slow"]
+fn a_sample_keeps_the_purges_of_other_keys() {
+    let results = run(&scenario("cdn-purge-is-refused"), "--set u.at=IAD");
+    assert_covers(metric(&results, "origin_requests"), 2.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn expensive_trials_are_fewer_than_planned() {
+    let folder = Folder::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
+    folder
+        .edgelag("run s.toml -o out --effort 0.1")
+        .run()
+        .exits(3);
+
+    let case = &folder.json("out/run.json")["cases"][0];
+    let planned = case["rounds"].as_array().unwrap().last().unwrap();
+    assert!(
+        4 * case["trials"].as_u64().unwrap() < planned.as_u64().unwrap(),
+        "{case}"
+    );
+}
+
+/// Neither the stall nor the signup shows up in four seconds.
+#[test]
+fn what_no_trial_has_seen_does_not_pass() {
+    for name in ["rare-stall", "rare-flow-is-dropped"] {
+        let check = first_threshold(&scenario(name), "--duration 1s --trials 4");
+        assert_eq!(check["status"], "inconclusive", "{name}");
+    }
+}
+
+/// Servers and quota each allow 500 reads per second.
+#[test]
+#[ignore = "slow"]
+fn retries_never_raise_throughput_above_capacity() {
+    for limit in [
+        "servers = 2, service = '4ms', queue = 10",
+        "quota.reads = '500/s'",
+    ] {
+        for (rate, backoff) in [(550, "2s"), (600, "100ms"), (1_500, "1s")] {
+            let scenario = format!(
+                "namespace.kv = {{ keys = 1000, replicas = ['IAD'], {limit} }}
+                 client.users = {{ at = 'IAD', reads = '{rate}/s', retries.backoff = '{backoff}' }}"
+            );
+            let results = run(&scenario, "--trials 4");
+            let errors = wide_interval(metric(&results, "read.error_rate"));
+            assert!(
+                f64::from(rate) * (1.0 - errors.end()) <= 500.0,
+                "{scenario}: {errors:?}"
+            );
+        }
+    }
+}
+
+/// The utilization law: 4,000 requests per second at 2 ms keep 8 of 10 servers busy, however late
+/// each of them arrives.
+#[test]
+#[ignore = "slow"]
+fn utilization_does_not_depend_on_when_requests_arrive() {
+    for clients in [
+        "at = 'SYD', reads = '4000/s'",
+        "at = 'IAD', reads = '4000/s', access = '2s'",
+        "at = 'IAD', updates = '2000/s', think.exponential.mean = '2s'",
+        "at = 'IAD', arrivals.poisson = '2000/s', steps = [{ read = 'kv' }, { read = 'kv', after.exponential.mean = '3s' }]",
+    ] {
+        let scenario = format!(
+            "namespace.kv = {{ keys = 100_000, replicas = ['IAD'], servers = 10, service = '2ms' }}
+             client.users = {{ {clients} }}"
+        );
+        assert_covers(metric(&run(&scenario, ""), "utilization"), 0.8);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_busy_namespace_does_not_hide_the_failure_of_a_quiet_one() {
+    let busy = "namespace.busy = { keys = 1_000_000, replicas = ['IAD'] }
+        client.busy = { at = 'IAD', namespace = 'busy', reads = '50000/s', writes = '500/s' }
+        namespace.kv = { keys = 100, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '1s' }";
+
+    for (clients, threshold) in [
+        ("namespace = 'kv', reads = '1/min'", "read.p50<100ms"),
+        ("namespace = 'kv', writes = '10/day'", "write.p50<100ms"),
+        (
+            "arrivals.poisson = '1/h', steps = [{ write = 'kv' }, { read = 'kv', at = 'FRA' }]",
+            "flow_failures<1%",
+        ),
+    ] {
+        let scenario = format!("{busy}\nclient.quiet = {{ at = 'SYD', {clients} }}");
+        let check = first_threshold(&scenario, &format!("--require {threshold}"));
+        assert_eq!(check["status"], "fail", "{clients}: {check}");
+    }
+}
+
+/// The flow is nearly all of the writes, and fails if Tokyo cached the key less than 60 s before its
+/// last read: 50 / 120 of the time. Other reads are too rare to matter.
+#[test]
+#[ignore = "slow"]
+fn oversampled_flows_keep_their_rate_and_their_outcome() {
+    let scenario = "network.rtt.constant = '0ms'
+        namespace.kv = { keys = 50_000, replicas = ['IAD'], cache.edge.ttl = '60s' }
+        client.users = { at = 'IAD', reads = '5000/s' }
+        client.device.at = 'NRT'
+        client.device.arrivals.poisson = '0.2/s'
+        client.device.steps = [
+            { read = 'kv' },
+            { write = 'kv', at = 'CDG', after.uniform = { min = '0s', max = '2min' } },
+            { read = 'kv', after = '10s' },
+        ]";
+
+    let results = run(scenario, "--trials 20 --require write.throughput<1/s");
+    assert_covers(metric(&results, "flow_failures"), 50.0 / 120.0);
+    assert_covers(&results["thresholds"][0], 0.2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn rare_or_slow_causes_never_pass() {
+    for name in [
+        "faults-during-the-warm-up",
+        "rare-long-think-time",
+        "rare-long-stream-lag",
+        "rare-updates",
+    ] {
+        assert_ne!(
+            first_threshold(&scenario(name), "--trials 10")["status"],
+            "pass",
+            "{name}"
+        );
+    }
+}
