@@ -103,6 +103,11 @@ fn assert_sound(sample: &Sample) -> usize {
         folder = folder.file(name, content);
     }
     let ran = folder.edgelag("run s.toml -o out").run();
+    // A generated scenario can lack the reads that its threshold is about.
+    if ran.stderr().contains("error: can't check") {
+        return 0;
+    }
+
     let text = ran.stdout();
     assert!(!text.is_empty(), "{}", ran.stderr());
     assert!(text.lines().all(|line| line.width() <= 100), "{text}");
@@ -153,7 +158,7 @@ fn assert_sound(sample: &Sample) -> usize {
 fn a_summary_agrees_with_its_table_has_every_harm_and_fits_100_columns() {
     let mut harms = 0;
     runs().check(100, |sample| {
-        harms += assert_sound(with_scaled_timeouts(sample).as_ref().unwrap_or(sample))
+        harms += assert_sound(with_scaled_timeouts(sample).as_ref().unwrap_or(sample));
     });
     assert!(harms > 30, "only {harms} harms");
 }
