@@ -12,8 +12,9 @@ pub mod text;
 
 pub use check::missing_results::why_no_value;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
+pub use check::warnings::Occasion;
 pub use load::{
-    AnyOf, ContentHash, Placements, Scale, Scenario, Search, SearchNumber, SearchPoint,
+    AnyOf, CaseInputs, ContentHash, Placements, Scale, Scenario, Search, SearchNumber, SearchPoint,
     SearchValue, Series, Setting, Shortlist, SingleCase, SourceText, SystemValue, Topic, Variant,
     Workloads, is_scenario_file, load, load_side_by_side, load_with_policies,
     merged_toml_with_sources, values_of_preset,

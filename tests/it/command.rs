@@ -605,7 +605,12 @@ fn all_included_scenarios_pass_check() {
                     "{path:?}"
                 );
             } else {
-                assert_eq!(ran.stderr(), expected, "{path:?}");
+                let stderr = ran.stderr();
+                let titles: String = stderr
+                    .split_inclusive('\n')
+                    .filter(|line| line.starts_with(char::is_alphabetic))
+                    .collect();
+                assert_eq!(titles, expected, "{path:?}");
             }
             files += 1;
         }

@@ -495,3 +495,57 @@ fn results_contain_the_warnings() {
     let manifest = folder.json("results/s/run.json");
     assert!(manifest.get("warnings").is_none());
 }
+
+#[test]
+fn warnings_point_at_what_the_user_wrote() {
+    let scenario = "\
+[namespace.prefs]
+system = 'workers-kv'
+keys = 100
+cache.edge.ttl = '5s'
+
+[namespace.db]
+keys = 100
+replicas = ['IAD']
+servers = 1
+service = '20ms'
+
+[client.users]
+at = 'IAD'
+namespace = 'db'
+reads = '100/s'
+
+[client.edge]
+at = 'IAD'
+namespace = 'prefs'
+reads = '1/s'
+";
+    Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("check s.toml --trials 1")
+        .run()
+        .exits(0)
+        .stderr_eq(str![[r#"
+warning: one trial gives no confidence intervals; set `trials` to 2 or more
+ --> --trials:1:8
+  |
+1 | trials=1
+  |        ^
+warning: the upper tier's TTL of 1m limits the effect of shorter edge TTLs on `prefs`; shorten `namespace.prefs.cache.upper.ttl` too
+ --> s.toml:4:18
+  |
+4 | cache.edge.ttl = '5s'
+  |                  ^^^^
+warning: offered load exceeds capacity: the load on the servers of `db` in IAD is 2.00; the queue grows without bound
+ --> s.toml:9:11
+  |
+9 | servers = 1
+  |           ^
+warning: system limit violated: `prefs` has an edge TTL of 5s; the minimum is 30s (developers.cloudflare.com/kv, limits and API, 2026)
+ --> s.toml:1:1
+  |
+1 | [namespace.prefs]
+  | ^^^^^^^^^^^^^^^^^
+
+"#]]);
+}

@@ -63,7 +63,15 @@ error: `t.csv` has 6 rows that cannot be replayed
 
     ran.stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
+ --> case.toml:2:10
+  |
+2 | trials = 1
+  |          ^
 warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed and are skipped; the first: t.csv:3: `soon` is not a time in s or a date such as 2026-01-31T12:00:00Z
+  --> case.toml:16:1
+   |
+16 | trace.file = "t.csv"
+   | ^^^^^
 
 "#]]);
 

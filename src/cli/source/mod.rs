@@ -8,16 +8,15 @@ mod text;
 use edgelag_api::Edits;
 use edgelag_model::case::Case;
 use edgelag_report::ScenarioInput;
-use edgelag_scenario::text::{LoadError, escape};
+use edgelag_scenario::text::{LoadError, Severity, escape};
 use edgelag_scenario::{
-    Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
+    Occasion, Scenario, SourceText, Workloads, is_scenario_file, load, load_side_by_side,
     merged_toml_with_sources,
 };
 
 use crate::args::{CasesArgs, OverrideArgs, ScenarioArgs};
 use crate::failure::CliError;
-use crate::output::print_message;
-use crate::terminal::message_width;
+use crate::terminal::{message_width, write_message};
 
 pub use files::InputFile;
 pub use subject::Subject;
@@ -37,12 +36,12 @@ pub struct Loaded {
 impl Loaded {
     /// Prints the notes of the scenario, and the warnings that a summary would not repeat.
     fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> Loaded {
-        let warnings = scenario.warnings_besides_summary();
-        for warning in &warnings {
-            print_message(&format!("warning: {warning}"));
-        }
-        for note in &scenario.notes {
-            print_message(&format!("note: {note}"));
+        let mut warnings = Vec::new();
+        for notice in scenario.notices(Occasion::Run) {
+            write_message(&notice.render_for_terminal(message_width()));
+            if notice.severity == Severity::Warning {
+                warnings.push(notice.message().to_owned());
+            }
         }
 
         files.retain(|file| !is_scenario_file(&file.name));
@@ -56,9 +55,13 @@ impl Loaded {
 
     /// Prints the other warnings, for commands that print no summary.
     pub(crate) fn with_remaining_warnings(self) -> Loaded {
-        for warning in self.scenario.warnings() {
-            if !self.warnings.contains(&warning) {
-                print_message(&format!("warning: {warning}"));
+        for notice in self.scenario.notices(Occasion::Check) {
+            let is_new = self
+                .warnings
+                .iter()
+                .all(|printed| printed != notice.message());
+            if notice.severity == Severity::Warning && is_new {
+                write_message(&notice.render_for_terminal(message_width()));
             }
         }
         self

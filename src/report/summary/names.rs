@@ -355,7 +355,10 @@ impl SettingName {
 pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
     // A variant can have the name of a preset without using it.
     let preset_named = |name: &str| {
-        let mut presets = scenario.presets.iter().flat_map(BTreeMap::values);
+        let mut presets = scenario
+            .inputs
+            .iter()
+            .flat_map(|inputs| inputs.presets.values());
         presets.find(|preset| preset.name == name)
     };
 

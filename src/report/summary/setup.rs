@@ -162,7 +162,9 @@ fn systems(run: &DecidedRun) -> Vec<String> {
             {
                 return Vec::new();
             }
-            let preset = run.scenario.presets[candidate.position()].get(&namespace.name);
+            let preset = run.scenario.inputs[candidate.position()]
+                .presets
+                .get(&namespace.name);
             let title = preset.map(|preset| preset.title.to_owned());
             title.into_iter().chain(store(case, index)).collect()
         });
@@ -682,13 +684,13 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
     let mut values = candidates
         .iter()
-        .flat_map(|it| &run.scenario.system_values[it.position()]);
+        .flat_map(|it| &run.scenario.inputs[it.position()].system_values);
 
     let mut phrases = Vec::new();
     if values.any(SystemValue::is_assumed) {
         let presets = candidates
             .iter()
-            .flat_map(|candidate| run.scenario.presets[candidate.position()].values());
+            .flat_map(|candidate| run.scenario.inputs[candidate.position()].presets.values());
         let name = presets
             .map(|preset| preset.name)
             .all_equal_value()

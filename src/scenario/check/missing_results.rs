@@ -11,6 +11,8 @@ use edgelag_model::case::{
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
+use super::warnings::{Occasion, Warning};
+
 /// The cases that have a threshold with the same text.
 #[derive(Default)]
 struct CasesWithThreshold<'c> {
@@ -23,8 +25,9 @@ struct MissingResult<'c> {
     reason: String,
 }
 
-/// A warning for each threshold without a result in some case.
-pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
+/// Warns of each threshold that has no result in some case.
+pub(crate) fn thresholds_without_results(cases: &[Case], occasion: Occasion) -> Vec<Warning> {
+    let case_count = cases.len();
     let mut cases_by_threshold: IndexMap<(&str, MetricKey), CasesWithThreshold> = IndexMap::new();
     for case in cases {
         for threshold in &case.thresholds {
@@ -44,17 +47,21 @@ pub(crate) fn thresholds_without_results(cases: &[Case]) -> Vec<String> {
             continue;
         };
         let missing = cases.without_result.len();
-        if missing == cases.count {
-            warnings.push(format!(
-                "the threshold `{threshold}` has no result: {reason}"
-            ));
+        // A run reports this as an error.
+        if missing == case_count && occasion == Occasion::Run {
+            continue;
+        }
+
+        let text = if missing == cases.count {
+            format!("the threshold `{threshold}` has no result: {reason}")
         } else {
-            warnings.push(format!(
+            format!(
                 "the threshold `{threshold}` has no result in {missing} of {} cases, such \
                  as {}: {reason}",
                 cases.count, case.label
-            ));
-        }
+            )
+        };
+        warnings.push(Warning::new("require", text));
     }
     warnings
 }

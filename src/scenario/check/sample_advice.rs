@@ -8,7 +8,7 @@ use edgelag_model::case::{Case, Population, SamplingObstacle};
 use edgelag_plan::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
 
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Node, SourceRange, Value};
+use crate::text::{Diagnostic, Document, Node, Notice, SourceRange, Value};
 
 /// A sample is far larger than asked for from this factor on.
 const FAR_LARGER: f64 = 10.0;
@@ -77,7 +77,7 @@ pub(crate) fn size_warning(
     case: &Case,
     file: &ScenarioFile,
     document: &Document,
-) -> Option<String> {
+) -> Option<Notice> {
     let limit = match (&file.sample, &case.sample) {
         (Some(wanted), _) => FAR_LARGER * *wanted.get_ref() as f64,
         (None, Some(_)) => FAR_LARGER * DEFAULT_OPERATIONS,
@@ -90,11 +90,19 @@ pub(crate) fn size_warning(
 
     let Excess { what, obstacle } = excess_of(case)?;
     let key = written_key(&obstacle, document);
-    let key = key.map(|key| format!(" (`{key}`)")).unwrap_or_default();
-    Some(format!(
-        "each trial simulates {operations:.0e} operations, because {what}: {}{key}; {}; otherwise \
+    let cause = key
+        .as_ref()
+        .map(|key| format!(" (`{key}`)"))
+        .unwrap_or_default();
+    let message = format!(
+        "each trial simulates {operations:.0e} operations, because {what}: {}{cause}; {}; otherwise \
          {SHORTER_OR_SPLIT}",
         obstacle.reason, obstacle.fix
+    );
+    Some(Notice::warning(
+        message,
+        key.as_deref().unwrap_or("duration"),
+        document,
     ))
 }
 

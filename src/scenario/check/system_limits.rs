@@ -3,7 +3,7 @@
 use edgelag_base::{Bytes, Duration, NamespaceIx, Rate};
 use edgelag_model::case::{Adjustable, Case, Namespace, Population};
 
-use crate::check::warnings::Warning;
+use crate::check::warnings::{Warning, key_in};
 
 /// Most distributions have some very short samples. Less than this share of them is ignored.
 const NOTABLE_SHARE: f64 = 0.01;
@@ -163,6 +163,7 @@ pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
         for ExceededLimit { key, text, source } in describe_excesses(case, index, "") {
             warnings.push(Warning {
                 subject: format!("{key} of {name} in {source}"),
+                key: key_in("namespace", name, "system"),
                 text: format!("system limit violated: `{name}` has {text} ({source})"),
             });
         }

@@ -1,7 +1,7 @@
 //! Resolves the cases of drafts. Each case is deserialized from its own document, so it is checked
 //! like a scenario that was written by hand.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 use itertools::Itertools;
@@ -24,17 +24,17 @@ use super::search::{Search, SearchPoint, SearchValue, Series, Unknown};
 use super::settings::Setting;
 use super::step_errors::clarify_step_errors;
 use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
-use super::system_values::{SystemValue, values_of_case};
-use super::{SWEEP, Scenario, Variant};
+use super::system_values::values_of_case;
+use super::{CaseInputs, SWEEP, Scenario, Variant};
 use crate::check::sample_advice::{explain_size, size_warning};
 use crate::check::system_limits::exceeded_limits;
+use crate::check::warnings::Warning;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
-use crate::presets::Preset;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
-use crate::text::{Diagnostic, Diagnostics, Document, LoadError, dotted};
+use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Notice, dotted};
 
 /// Resolves a case for each draft and each point of its sweep. With several drafts, the cases are
 /// the variants of a comparison. There must be at least one draft.
@@ -96,10 +96,9 @@ struct ResolvedCases {
     search: Option<Search>,
     any_of: Vec<AnyOf>,
     cases: Vec<Case>,
-    system_values: Vec<Vec<SystemValue>>,
-    presets: Vec<BTreeMap<String, &'static Preset>>,
+    inputs: Vec<CaseInputs>,
     variants: Vec<Variant>,
-    case_settings: Vec<Vec<String>>,
+
     /// The [`SweepPoint::indices`] of each case.
     indices: Vec<Vec<usize>>,
     titles: IndexSet<String>,
@@ -111,14 +110,16 @@ struct ResolvedCases {
     states_duration: bool,
     /// The document of the case with the most operations.
     largest: Option<(f64, Document)>,
-    size_warning: Option<String>,
-    warnings: IndexSet<String>,
+    size_warning: Option<Notice>,
+    warnings: Vec<Notice>,
 }
 
 /// Where a case comes from. The label of the point is that of the case.
 #[derive(Clone)]
 struct CaseOrigin<'d, 'f> {
     draft: &'d Draft<'f>,
+    /// The draft's text, including its sweep.
+    source: Arc<Document>,
     point: SweepPoint,
 }
 
@@ -149,6 +150,7 @@ impl ResolvedCases {
                 axis.value_names[index]
             )
         };
+        let source = Arc::new(draft.with_sweep());
         for mut point in points(&draft.axes, label) {
             point.label = join_labels(&draft.name, &point.label);
             let in_case = |error: Diagnostic| add_case_help(error.into(), &point.label);
@@ -159,7 +161,11 @@ impl ResolvedCases {
             let unknown = Unknown::take(&mut document, &draft.axes)
                 .and_then(|unknown| self.begin_series(unknown, &point.label, &document))
                 .map_err(|error| document.failure(in_case(error)))?;
-            let origin = CaseOrigin { draft, point };
+            let origin = CaseOrigin {
+                draft,
+                source: Arc::clone(&source),
+                point,
+            };
             match unknown {
                 Some(unknown) => {
                     self.add_series(&origin, &unknown, &document, file_hashes, common)?;
@@ -168,8 +174,7 @@ impl ResolvedCases {
             }
         }
 
-        self.warnings
-            .extend(unsure_percentiles(draft.with_sweep().root(), ""));
+        self.warn(unsure_percentiles(source.root(), ""), &source);
         Ok(())
     }
 
@@ -304,11 +309,27 @@ impl ResolvedCases {
         mut document: Document,
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
-        let CaseOrigin { draft, point } = origin;
+        let CaseOrigin {
+            draft,
+            source,
+            point,
+        } = origin;
         let label = &point.label;
         self.add_case(&mut document, label, common)
             .map_err(|errors| origin.failure(errors, &document))?;
-        self.presets.push(draft.systems.presets());
+
+        let mut settings = settings_of_point(point);
+        settings.extend(
+            self.search
+                .as_ref()
+                .map(|search| format!("{}=off", search.key())),
+        );
+        self.inputs.push(CaseInputs {
+            system_values: values_of_case(&document),
+            presets: draft.systems.presets(),
+            settings,
+            document: Arc::clone(source),
+        });
 
         if self.is_comparison {
             self.variants.push(Variant {
@@ -319,9 +340,6 @@ impl ResolvedCases {
             return Ok(());
         }
 
-        let mut settings = settings_of_point(point);
-        settings.extend(self.search.as_ref().map(|it| format!("{}=off", it.key())));
-        self.case_settings.push(settings);
         self.indices.push(point.indices.clone());
         Ok(())
     }
@@ -348,7 +366,7 @@ impl ResolvedCases {
             check_same_objective(first, &case, document)?;
         }
 
-        self.warnings.extend(flow_warnings(&file, &case));
+        self.warn(flow_warnings(&file, &case), document);
         if self.size_warning.is_none() {
             self.size_warning = size_warning(&case, &file, document);
         }
@@ -360,7 +378,7 @@ impl ResolvedCases {
         {
             self.largest = Some((operations, document.clone()));
         }
-        self.system_values.push(values_of_case(document));
+
         self.limits.get_or_insert(file.limits);
         self.titles.insert(file.title);
         self.cases.push(case);
@@ -370,6 +388,11 @@ impl ResolvedCases {
         let last_two = self.cases.len().saturating_sub(2);
         traces::share_content(&mut self.cases[last_two..]);
         Ok(())
+    }
+
+    fn warn(&mut self, warnings: Vec<Warning>, document: &Document) {
+        self.warnings
+            .extend(warnings.into_iter().map(|warning| warning.locate(document)));
     }
 
     /// Whether the cases are compared trial by trial.
@@ -429,18 +452,22 @@ impl ResolvedCases {
             title: self.titles.into_iter().exactly_one().unwrap_or_default(),
             question: question.ok().cloned().flatten().unwrap_or_default(),
             cases: self.cases,
-            system_values: self.system_values,
-            presets: self.presets,
+            inputs: self.inputs,
             axes,
             variants: self.variants,
             any_of: self.any_of,
             search: self.search,
             placements: drafts[0].placements.clone(),
             merged_toml,
-            case_settings: self.case_settings,
+
             content,
             notes,
-            setting_warnings: self.size_warning.into_iter().chain(self.warnings).collect(),
+            setting_warnings: self
+                .size_warning
+                .into_iter()
+                .chain(self.warnings)
+                .unique_by(|warning| warning.message().to_owned())
+                .collect(),
             max_memory: limits.memory,
             max_operations: limits.operations,
         })

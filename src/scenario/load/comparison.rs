@@ -6,7 +6,7 @@ use edgelag_base::Time;
 use edgelag_model::case::Case;
 
 use super::Variant;
-use crate::text::{Diagnostic, Document};
+use crate::text::{Diagnostic, Document, Notice, Severity};
 
 /// The advice for scenarios that cannot be compared as they are.
 pub(super) const COMPARE_ON_HELP: &str =
@@ -104,7 +104,7 @@ pub(super) fn overridden_key_note(key: &str, cases: &[Case], values: &[u64]) -> 
 }
 
 /// Warnings about entries of the table `variant` that do not differ.
-pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<String> {
+pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
     let mut first_with_text: BTreeMap<&str, &str> = BTreeMap::new();
     let mut warnings = Vec::new();
     for Variant {
@@ -113,7 +113,8 @@ pub(super) fn equal_variant_warnings(variants: &[Variant]) -> Vec<String> {
     {
         let first = *first_with_text.entry(merged_toml).or_insert(name);
         if first != name {
-            warnings.push(format!("the variants `{first}` and `{name}` are identical"));
+            let message = format!("the variants `{first}` and `{name}` are identical");
+            warnings.push(Notice::without_source(Severity::Warning, message));
         }
     }
     warnings

@@ -30,6 +30,7 @@ mod warnings;
 mod workloads;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use edgelag_base::Bytes;
 use edgelag_model::case::{Case, SweepAxis};
@@ -37,7 +38,7 @@ use edgelag_model::replication::CustomPolicies;
 
 use crate::presets::Preset;
 use crate::spec::file::LimitsSpec;
-use crate::text::{Diagnostics, Document, Files, LoadError};
+use crate::text::{Diagnostics, Document, Files, LoadError, Notice};
 use cases::resolve_drafts;
 use drafts::Layers;
 
@@ -66,10 +67,8 @@ pub struct Scenario {
     pub question: String,
     /// Its cases: the points of a sweep in order, the variants, or the whole scenario.
     pub cases: Vec<Case>,
-    /// The values of the system of each case; none for a case that builds on no preset.
-    pub system_values: Vec<Vec<SystemValue>>,
-    /// For each case, the preset of each namespace that has one, by the name of the namespace.
-    pub presets: Vec<BTreeMap<String, &'static Preset>>,
+    /// What each of the `cases` was made from.
+    pub inputs: Vec<CaseInputs>,
     /// The swept keys, the fastest-varying one last; empty without a sweep.
     pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
@@ -83,18 +82,30 @@ pub struct Scenario {
     /// The scenario as one TOML text, with its systems, parent files and settings merged into it.
     /// Empty for a comparison, in which each [`Variant`] has its own text.
     pub merged_toml: String,
-    /// For each case of a sweep, the assignments that select it; empty for a comparison.
-    case_settings: Vec<Vec<String>>,
     /// A hash of everything that the results depend on.
     pub content: ContentHash,
     /// Notes on how the cases were put together, to show before they run.
     pub notes: Vec<String>,
     /// Warnings about settings, and about how the variants were put together.
-    setting_warnings: Vec<String>,
+    setting_warnings: Vec<Notice>,
     /// Maximum memory of the run.
     pub max_memory: Bytes,
     /// The most operations that the run may simulate.
     pub max_operations: u64,
+}
+
+/// The scenario text and presets behind one case. The simulator needs none of this, so it's kept
+/// out of [`Case`].
+#[derive(Debug)]
+pub struct CaseInputs {
+    /// The settings of its system. Empty if it uses no preset.
+    pub system_values: Vec<SystemValue>,
+    /// The preset of each namespace that has one, by namespace name.
+    pub presets: BTreeMap<String, &'static Preset>,
+    /// The assignments that select it from its sweep.
+    settings: Vec<String>,
+    /// The merged text that warnings point into, shared by all points of a sweep.
+    document: Arc<Document>,
 }
 
 impl Scenario {

@@ -43,7 +43,7 @@ impl Scenario {
     fn sweep_case(&self, index: usize) -> SingleCase {
         SingleCase {
             text: self.merged_toml.clone(),
-            settings: self.case_settings[index].clone(),
+            settings: self.inputs[index].settings.clone(),
             variant: None,
         }
     }

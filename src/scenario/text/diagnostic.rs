@@ -17,7 +17,7 @@ pub(super) fn shift(span: &mut SourceRange, offset: usize) {
     span.end += offset;
 }
 
-/// An error in a scenario.
+/// A message about part of a scenario. It's an error, unless a [`Notice`](super::Notice) holds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
     /// What is wrong, in one line.

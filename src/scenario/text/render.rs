@@ -3,11 +3,14 @@
 use std::fmt;
 use std::ops::Range;
 
-use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Origin, Renderer, Snippet};
+use annotate_snippets::{
+    Annotation, AnnotationKind, Group, Level, Origin, Renderer, Snippet, Title,
+};
 
 use super::diagnostic::{Diagnostic, Label};
 use super::name::{escape, push_escaped};
 use super::source::{LoadError, Located, SourceMap, line_number};
+use super::{Notice, Severity};
 
 /// Maximum length of a message, label or help line, in characters.
 const TEXT_LIMIT: usize = 300;
@@ -19,11 +22,7 @@ impl LoadError {
     /// Formats the errors in color, with source lines cut to the width of the terminal, if it is
     /// known. [`Display`](fmt::Display) formats them without colors.
     pub fn render_for_terminal(&self, width: Option<usize>) -> String {
-        let mut renderer = Renderer::styled();
-        if let Some(width) = width {
-            renderer = renderer.term_width(width);
-        }
-        self.render(&renderer)
+        self.render(&terminal_renderer(width))
     }
 
     /// Formats up to [`MAX_RENDERED`] errors with their source lines, separated by empty lines. A
@@ -31,7 +30,13 @@ impl LoadError {
     fn render(&self, renderer: &Renderer) -> String {
         let mut paragraphs = Vec::new();
         for diagnostic in self.diagnostics.iter().take(MAX_RENDERED) {
-            paragraphs.push(render_diagnostic(diagnostic, &self.sources, renderer));
+            let title = Level::ERROR.primary_title(escape_and_shorten(&diagnostic.message));
+            paragraphs.push(render_diagnostic(
+                title,
+                diagnostic,
+                &self.sources,
+                renderer,
+            ));
         }
 
         match self.diagnostics.iter().len() - paragraphs.len() {
@@ -51,8 +56,36 @@ impl fmt::Display for LoadError {
 
 impl std::error::Error for LoadError {}
 
-fn render_diagnostic(diagnostic: &Diagnostic, sources: &SourceMap, renderer: &Renderer) -> String {
-    let title = Level::ERROR.primary_title(escape_and_shorten(&diagnostic.message));
+impl Notice {
+    /// Formats the notice like [`LoadError::render_for_terminal`].
+    pub fn render_for_terminal(&self, width: Option<usize>) -> String {
+        let level = match self.severity {
+            Severity::Warning => Level::WARNING,
+            Severity::Note => Level::NOTE,
+        };
+        let title = level.primary_title(escape(self.message()));
+        render_diagnostic(
+            title,
+            &self.diagnostic,
+            &self.sources,
+            &terminal_renderer(width),
+        )
+    }
+}
+
+fn terminal_renderer(width: Option<usize>) -> Renderer {
+    match width {
+        Some(width) => Renderer::styled().term_width(width),
+        None => Renderer::styled(),
+    }
+}
+
+fn render_diagnostic(
+    title: Title,
+    diagnostic: &Diagnostic,
+    sources: &SourceMap,
+    renderer: &Renderer,
+) -> String {
     let mut group = Group::with_title(title);
 
     for excerpt in excerpts(diagnostic, sources) {

@@ -405,6 +405,10 @@ fn one_trial_has_no_interval() {
         .exits(0)
         .stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
+ --> --trials:1:8
+  |
+1 | trials=1
+  |        ^
 
 "#]]);
 

@@ -272,6 +272,10 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         .exits(2);
     early.stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more (2 of 2 points, first: ttl=500ms)
+ --> case.toml:1:10
+  |
+1 | trials = 1
+  |          ^
 error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)
 
 "#]]);
@@ -527,6 +531,10 @@ fn results_of_another_version_cause_a_warning() {
     folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
 warning: the results were written by edgelag 0.0.1, this is [VERSION]; trials may differ
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
+ --> small:2:10
+  |
+2 | trials = 1
+  |          ^
 
 "#]]);
 
@@ -536,6 +544,10 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
     fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
     folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
 warning: one trial gives no confidence intervals; set `trials` to 2 or more
+ --> small:2:10
+  |
+2 | trials = 1
+  |          ^
 warning: the repeated trial differs from the one in the results folder; the explanation refers to the repeated trial
   = help: run the scenario again
 

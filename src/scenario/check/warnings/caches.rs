@@ -11,6 +11,7 @@ use edgelag_model::network::{Leg, MeanDelays};
 use edgelag_model::replication::{ExchangeKind, Route};
 use edgelag_plan::offered_load::{FULL_LOAD, mean_read_seconds, replicas_on_route};
 
+use super::key_in;
 use crate::check::warnings::Warning;
 use crate::text::quoted;
 
@@ -100,6 +101,7 @@ impl<'c> CachedReads<'c> {
         let name = &self.namespace.name;
         Some(Warning {
             subject: format!("fetches of {name}"),
+            key: key_in("namespace", name, &format!("cache.{tier_name}")),
             text: format!(
                 "reads of the same key of `{name}` wait for one another in {location}: the \
                  {tier_name} cache does not store {response}, so they cannot share a fetch, and \
@@ -234,7 +236,7 @@ fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
 pub(crate) fn limiting_upper_ttls(
     cases: &[Case],
     changes_only_edge: impl Fn(usize, &str) -> bool,
-) -> Vec<String> {
+) -> Vec<Warning> {
     let mut by_namespace: IndexMap<&str, Vec<TierTtls>> = IndexMap::new();
     let mut left_by_preset = BTreeMap::new();
     for (index, case) in cases.iter().enumerate() {
@@ -265,9 +267,13 @@ pub(crate) fn limiting_upper_ttls(
             continue;
         };
 
-        warnings.push(format!(
+        let text = format!(
             "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \
              `{name}`; {advice}"
+        );
+        warnings.push(Warning::new(
+            key_in("namespace", name, "cache.edge.ttl"),
+            text,
         ));
     }
     warnings

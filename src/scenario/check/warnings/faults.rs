@@ -1,6 +1,6 @@
 //! Warnings about faults that do less harm, or more, than the author of a scenario expects.
 
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexMap;
 
 use edgelag_base::geography::great_circle_km;
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
@@ -8,6 +8,7 @@ use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
 use edgelag_model::topology::Location;
 
+use super::key_in;
 use crate::check::faults::has_replica_at;
 use crate::check::warnings::Warning;
 
@@ -51,6 +52,7 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
         };
         warnings.push(Warning {
             subject: format!("rare {name}"),
+            key: key_in("fault", name, "rate"),
             text: format!(
                 "fault `{name}` occurs {count} times across all trials, so it barely affects the \
                  results; set a longer duration, more trials, or a fixed time with `start`"
@@ -83,6 +85,7 @@ fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
         .filter(|(_, destroys_data)| !destroys_data)
         .map(|(name, _)| Warning {
             subject: format!("disks of {name}"),
+            key: key_in("fault", name, "what"),
             text: format!(
                 "fault `{name}` destroys no data: its locations have no replicas, so `disk` has \
                  no effect"
@@ -94,7 +97,7 @@ fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
 /// Warns of faults that stop a city, such as `FRA`, but not the cloud region in that city, such as
 /// `aws:eu-central-1`.
 fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
-    let mut texts = IndexSet::new();
+    let mut warnings = Vec::new();
     for fault in &case.faults {
         let FaultEffect::Site {
             at,
@@ -121,25 +124,20 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
         for down in failed {
             for up in &spared_regions {
                 if are_in_same_city(down, up) {
-                    texts.insert(format!(
+                    let text = format!(
                         "fault `{name}` leaves {up} up, in the same location as {down}; for both: \
                          at = [\"{down}\", \"{up}\"]",
                         name = fault.name,
                         down = down.name,
                         up = up.name,
-                    ));
+                    );
+                    warnings.push(Warning::new(key_in("fault", &fault.name, "what"), text));
                 }
             }
         }
     }
 
-    texts
-        .into_iter()
-        .map(|text| Warning {
-            subject: text.clone(),
-            text,
-        })
-        .collect()
+    warnings
 }
 
 /// The names of cloud regions start with their provider: `aws:eu-central-1`.
@@ -155,7 +153,7 @@ fn are_in_same_city(a: &Location, b: &Location) -> bool {
 }
 
 /// Warns of namespaces whose reads stay stale after a fault, because nothing repairs the replicas.
-pub(crate) fn missing_repairs(case: &Case) -> Vec<String> {
+pub(crate) fn missing_repairs(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, namespace) in case.namespaces.iter().enumerate() {
         if namespace.placement.count() <= 1 || !namespace.policy.keeps_gaps() {
@@ -170,10 +168,14 @@ pub(crate) fn missing_repairs(case: &Case) -> Vec<String> {
             continue;
         }
 
-        warnings.push(format!(
+        let text = format!(
             "replicas of `{}` never receive the writes that they miss in a fault, so reads stay \
              stale after it; set `hints`, `read_repair` or `anti_entropy`",
             namespace.name
+        );
+        warnings.push(Warning::new(
+            key_in("namespace", &namespace.name, "replication"),
+            text,
         ));
     }
     warnings
@@ -213,6 +215,7 @@ pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
         if serves_expired && clients.reads_per_second() > 0.0 && client_timeout <= cache_timeout {
             warnings.push(Warning {
                 subject: format!("timeout of {}", clients.name),
+                key: key_in("client", &clients.name, "timeout"),
                 text: format!(
                     "clients `{}` time out after {client_timeout}, before caches serve expired \
                      entries (`stale_if_error`): until an outage is detected, caches wait \

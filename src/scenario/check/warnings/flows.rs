@@ -3,13 +3,14 @@
 use edgelag_model::case::{Case, Flow, FlowStep, ItemKey};
 use edgelag_model::workload::OpKind;
 
+use super::{Warning, key_in};
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::spec::steps::Requires;
 use crate::text::{element_key, quoted};
 
 /// The warnings about all flows; at most one about the reads of each.
-pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {
+pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for flow in &case.flows {
         let spec = &file.client[flow.steps[0].population.index()];
@@ -21,13 +22,24 @@ pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<String> {
             .flatten()
             .enumerate()
             .filter(|(_, step)| step.get_ref().requires.value() != Some(&Requires::Nothing));
-        warnings.extend(unconfirmed.find_map(|(index, _)| read_warning(case, flow, index)));
+        warnings.extend(unconfirmed.find_map(|(index, _)| {
+            let key = key_in(
+                "client",
+                &flow.name,
+                &format!("steps.{}", element_key(index)),
+            );
+            Some(Warning::new(key, read_warning(case, flow, index)?))
+        }));
 
         if spec.write_keys.is_some() && flow.steps[0].kind == OpKind::Read {
-            warnings.push(format!(
+            let text = format!(
                 "`write_keys` of clients `{}` has no effect: all steps use the key that the first \
                  one reads, which `keys` chooses",
                 flow.name
+            );
+            warnings.push(Warning::new(
+                key_in("client", &flow.name, "write_keys"),
+                text,
             ));
         }
     }

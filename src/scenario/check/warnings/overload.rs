@@ -4,13 +4,14 @@
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
+use edgelag_model::station::{ServerRole, StationOwner};
 use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
 
-use super::Warning;
 use super::situations::{Situation, situations};
+use super::{Warning, key_in};
 
 /// Warns of servers and links with an offered load of 1 or more at any time.
-pub(crate) fn overloads(case: &Case) -> Vec<String> {
+pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
     if case.limited_stations().next().is_none() && case.bandwidths.is_empty() {
         return Vec::new();
     }
@@ -22,7 +23,11 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
         let servers = f64::from(servers);
         let warning = server_warning(case, station, servers, &highest.stations[station])
             .or_else(|| slow_server_warning(case, station, servers, mean_loads.stations[station]));
-        warnings.extend(warning);
+        warnings.extend(warning.map(|text| Warning {
+            subject: format!("load of {}", case.station_name(station)),
+            key: servers_key(case, station),
+            text,
+        }));
     }
 
     for (position, bits) in highest.bits.iter().enumerate() {
@@ -33,16 +38,31 @@ pub(crate) fn overloads(case: &Case) -> Vec<String> {
 
         let link_load = bits.load / bandwidth.as_bits_per_second();
         if link_load >= FULL_LOAD {
-            warnings.push(format!(
+            let location = &case.locations[at].name;
+            warnings.push(Warning { subject: format!("link of {location}"), key: key_in("site", location, "bandwidth"), text: format!(
                 "offered load exceeds capacity: the load on the link of {} is {link_load:.2}{}; \
                  its queue grows {}",
                 case.locations[at].name,
                 bits.time(),
                 bits.duration()
-            ));
+            ) });
         }
     }
     warnings
+}
+
+fn servers_key(case: &Case, station: StationIx) -> String {
+    let station = &case.stations[station];
+    let StationOwner::Namespace(namespace, role) = station.owner else {
+        return key_in("site", &case.locations[station.at].name, "servers");
+    };
+
+    let setting = match role {
+        ServerRole::Replicas => "servers",
+        ServerRole::Edge => "cache.edge.servers",
+        ServerRole::Upper => "cache.upper.servers",
+    };
+    key_in("namespace", &case.namespaces[namespace].name, setting)
 }
 
 /// Warns of replicas whose servers are billed, but handle any load. Their price would look good at
@@ -64,6 +84,7 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
 
         warnings.push(Warning {
             subject: format!("capacity of the billed servers of {}", namespace.name),
+            key: key_in("namespace", &namespace.name, "price"),
             text: format!(
                 "the replica of `{}` in {} is billed as one server, but has unlimited capacity; \
                  set `servers` and `service` in the namespace",

@@ -3,6 +3,7 @@
 use edgelag_base::dist::{PercentileKey, Percentiles, Quantile};
 use edgelag_base::{Duration, Quantity};
 
+use super::Warning;
 use crate::text::{Node, Table, element_key};
 
 /// No warning is given if the upper and lower bounds of the missing percentile differ by less than
@@ -11,13 +12,13 @@ const ACCURATE_FACTOR: f64 = 2.0;
 
 /// The warnings about all tables of times, such as `{ p50 = "12ms", p99 = "80ms" }`, in `node`.
 /// `path` is its dotted key, and empty for the whole scenario.
-pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<String> {
+pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<Warning> {
     let mut warnings = Vec::new();
     collect_warnings(node, path, &mut warnings);
     warnings
 }
 
-fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<String>) {
+fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<Warning>) {
     if let Some(items) = node.as_array() {
         for (index, item) in items.iter().enumerate() {
             // Several steps can have the same key.
@@ -34,7 +35,11 @@ fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<String>) {
     };
 
     if let Some(distribution) = PercentileTable::parse(table) {
-        warnings.extend(distribution.warning(path));
+        warnings.extend(
+            distribution
+                .warning(path)
+                .map(|text| Warning::new(path, text)),
+        );
         return;
     }
     for entry in table {

@@ -3,7 +3,7 @@
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_model::case::{Case, MetricName, Namespace};
 
-use super::Warning;
+use super::{Warning, key_in};
 
 /// The warnings of a case; none without a sample.
 pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
@@ -29,6 +29,7 @@ fn fetches_in_step(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let name = &namespace.name;
     Some(Warning {
         subject: format!("fetches in step of {name}"),
+        key: key_in("namespace", name, "cache"),
         text: format!(
             "after {}, the caches of `{name}` refresh hot keys in lockstep for longer than a \
              sample tracks them, so `staleness` may be overestimated; to check, set sample = \

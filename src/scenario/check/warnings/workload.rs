@@ -6,6 +6,7 @@ use edgelag_model::case::{Case, Namespace, Population};
 use edgelag_model::price::CostItem;
 use edgelag_model::workload::Popularity;
 
+use super::key_in;
 use crate::check::warnings::Warning;
 use crate::text::quoted;
 
@@ -42,6 +43,7 @@ fn hot_writes_warning(case: &Case, clients: &Population) -> Option<Warning> {
     let hottest = (HOTTEST_SHARE * f64::from(keys)).round().max(1.0);
     Some(Warning {
         subject: format!("written keys of {name}"),
+        key: key_in("client", name, "writes"),
         text: format!(
             "clients `{name}` mostly write the most-read keys: {percent:.0}% of their writes go to \
              {hottest} of {keys} keys, which drives the stale read rate; set \
@@ -95,6 +97,7 @@ pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
             let name = &clients.name;
             warnings.push(Warning {
                 subject: format!("costs of partial days of {name}"),
+                key: "duration".to_owned(),
                 text: format!(
                     "monthly costs are calculated from {measured}, but the traffic of clients \
                      `{name}` follows the time of day; measure whole days"
@@ -115,6 +118,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     if first.from < case.warmup {
         warnings.push(Warning {
             subject: format!("start of peak {}", first.name),
+            key: key_in("peak", &first.name, "start"),
             text: format!(
                 "peak `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
                  measured, and there is no baseline before it",
@@ -130,6 +134,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
             let name = &clients.name;
             warnings.push(Warning {
                 subject: format!("peaks of {name}"),
+                key: key_in("client", name, "arrivals"),
                 text: format!(
                     "peaks do not change the traffic of clients `{name}`: closed loops and traces \
                      have no rate to multiply"

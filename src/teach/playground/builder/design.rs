@@ -96,7 +96,7 @@ impl Design {
         Some(Design {
             namespace: namespace.name.clone(),
             client: client.clone(),
-            policy: match scenario.presets[0].get(&namespace.name) {
+            policy: match scenario.inputs[0].presets.get(&namespace.name) {
                 Some(preset) => Policy::Preset(preset.name),
                 None => Policy::read(case, namespace),
             },
