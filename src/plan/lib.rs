@@ -7,18 +7,21 @@
 //! 3. [`RunPlan`] says which part of the traffic to simulate, and how many trials fit the budget.
 //!
 //! The estimates here are an analytic model of the simulator, so a mistake produces plausible but
-//! wrong numbers. `benches/audit/` checks the results against closed forms.
+//! wrong numbers. `benches/audit/` checks the results against closed forms, and `tuning.rs` has
+//! the constants.
 
 pub mod offered_load;
 mod run;
 mod sampling;
 mod sizing;
 mod start;
+mod tuning;
 mod work;
 
 pub use run::{Refusal, RunOptions, RunPlan, Sampling, affordable_trials};
-pub use sampling::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
+pub use sampling::{widest_strata, work_for_hedges};
 pub use sizing::{
     IncidentTimes, Times, UNLIMITED_DURATION, choose_duration, has_timeline, needed_warmup,
 };
-pub use start::{StartPlan, TURNOVERS};
+pub use start::StartPlan;
+pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};

@@ -5,22 +5,13 @@ use std::sync::Arc;
 use edgelag_model::case::{Case, Rounds, Sample, SamplingObstacle};
 
 use crate::sampling::queues::queues_look_known;
-use crate::sampling::{self, DEFAULT_OPERATIONS, SAMPLED_ABOVE, SAMPLED_OPERATIONS};
-use crate::sizing::{MAX_OPERATIONS, has_timeline, is_sampled_early};
+use crate::sampling::{self};
+use crate::sizing::{has_timeline, is_sampled_early};
+use crate::tuning::{
+    BUDGET, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS, MAX_OPERATIONS, MIN_FIRST_TRIALS,
+    SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
+};
 use crate::work::{counted_work, estimate_events};
-
-/// The events that a case may take at `effort = 1`: about 20 CPU seconds.
-const BUDGET: f64 = 1.5e8;
-
-/// The part of the budget that the first round takes, so that easy questions finish soon.
-const FIRST_SHARE: f64 = 1.0 / 32.0;
-
-/// The limits of the number of trials in the first round.
-const MIN_FIRST_TRIALS: f64 = 4.0;
-const MAX_FIRST_TRIALS: f64 = 10.0;
-
-/// If most trials have no write that matters, many small ones say more than a few large ones.
-const SCARCE_WRITES_SCALE: f64 = 0.15;
 
 /// What the user has decided about the size of a run.
 #[derive(Clone, Copy, Debug)]

@@ -11,22 +11,10 @@ use edgelag_model::station::StationSpec;
 
 use crate::sampling::least_operations;
 use crate::sampling::queues::queues_look_known;
-use crate::start::{MAX_SETTLING_TIME, backlog_factor, time_scale, warmup_of_traces};
-
-/// A trial with fewer operations would spend most of its time on being set up and saved.
-const MIN_OPERATIONS: f64 = 15_000.0;
-
-/// The operations of each kind and the random faults that a trial should have, so that trials
-/// resemble one another.
-const WANTED_OPERATIONS: f64 = 20.0;
-const WANTED_FAULTS: f64 = 3.0;
-
-/// The clients of a closed loop all start at once. After this many requests each, that is
-/// negligible.
-const MIN_CYCLES: f64 = 100.0;
-
-/// Waiting for those events makes a trial at most this large, unless it is sampled.
-pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
+use crate::start::{backlog_factor, time_scale, warmup_of_traces};
+use crate::tuning::{
+    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, WANTED_FAULTS, WANTED_OPERATIONS,
+};
 
 /// A century, which stands in for a case's duration until [`choose_duration`] has picked one.
 pub const UNLIMITED_DURATION: Duration = Duration::from_nanos(36_500 * 86_400 * 1_000_000_000);

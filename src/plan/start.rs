@@ -20,31 +20,13 @@ use edgelag_model::station::{StationOwner, StationSpec};
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
 use crate::offered_load::{FULL_LOAD, estimate_loads};
-
-/// Time after which the lag of replicas has usually reached its long-run distribution.
-const LAG_SETTLING_TIME: Duration = Duration::from_nanos(1_000_000_000);
-/// How often a cache of limited capacity must fill before it is in its long-run state. A cache that
-/// fills in 10 s is taken to have settled after `TURNOVERS` × 10 s.
-pub const TURNOVERS: f64 = 2.0;
-
-/// Caches are full once at most this share of reads is the first read of its key.
-const MAX_FIRST_READS: f64 = 1e-6;
+use crate::tuning::{
+    LAG_SETTLING_TIME, MAX_FIRST_READS, MAX_SETTLING_TIME, MAX_STALL_SERVICES,
+    MIN_DISTANCE_FROM_SATURATION, RELAXATION_TIMES, TURNOVERS,
+};
 
 /// An estimated number of requests is too large by at most this factor.
 const SEARCH_STEP: f64 = 1.25;
-
-/// After this many mean times between events, less than 1% of a start is left.
-const RELAXATION_TIMES: f64 = 5.0;
-
-/// Closer to saturation, settling times explode, and the estimate of the load is too coarse for
-/// them.
-const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
-
-/// The warm-up covers stalls of up to this many mean service times.
-const MAX_STALL_SERVICES: f64 = 1e5;
-
-/// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
-pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_400 * 1_000_000_000);
 
 /// The state in which a case's trials start.
 #[derive(Debug)]

@@ -9,11 +9,9 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, EvictionSpec, Limit, Tier};
 use edgelag_model::case::{CacheGroup, Case, KeyMix};
 
-use crate::start::{TURNOVERS, requests_to_fill};
+use crate::start::requests_to_fill;
+use crate::tuning::{ENTRIES_OF_A_QUEUE, TURNOVERS};
 
-/// At least this many entries of the widest strata fit into each queue of a cache. With fewer, the
-/// time until an eviction varies too much: with 100, the p99 of staleness was 3.5% too long.
-const ENTRIES_OF_A_QUEUE: f64 = 200.0;
 /// S3-FIFO keeps new entries in a queue with this share of the capacity.
 const SMALL_QUEUE: f64 = 0.1;
 

@@ -12,14 +12,10 @@ use edgelag_model::case::{Case, Delays, Population};
 use edgelag_model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
 
 use crate::start::memory;
+use crate::tuning::{MIN_MARGIN, WRITES_AT_THE_LIMIT};
 
-/// Even without caches and lags, operations are in flight for a moment.
-const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
 /// The one-way delay to the other side of the world.
 const LONGEST_TRIP: Duration = Duration::from_nanos(200_000_000);
-/// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
-/// of them are in a margin, and twice as many in a window, which makes the error at most 1%.
-const WRITES_AT_THE_LIMIT: f64 = 25.0;
 
 /// Returns the time after which clients, caches, and replicas no longer show that traffic paused.
 pub(super) fn margin(case: &Case) -> Duration {

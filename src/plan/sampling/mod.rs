@@ -22,20 +22,7 @@ use demand::{Demands, Group};
 use periods::{Calendar, Schedule};
 use strata::Allocation;
 
-/// By default, trials with more operations are sampled. This many take some seconds.
-pub const SAMPLED_ABOVE: f64 = 1e7;
-/// The default work of a sampled trial. Five such trials give shares within about one point.
-pub const DEFAULT_OPERATIONS: f64 = 1e6;
-/// The work of a sampled trial whose duration edgelag has chosen, if it is sampled early.
-pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
-
-/// A shorter window is not worth its few operations unless it saves this factor of the work.
-const LEAST_SAVING: f64 = 1.25;
-/// With fewer writes that matter in a trial, it pays to give rare ones windows of their own.
-const FEW_WRITES: f64 = 10.0;
-/// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
-/// those are 1% of the reads.
-const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;
+use crate::tuning::{FEW_WRITES, LEAST_SAVING, OPERATIONS_OF_A_HEDGER, SAMPLED_OPERATIONS};
 
 /// The sample with which a trial does the work of about `operations`, or the smallest true one if
 /// that is larger. `None` if it would save less than half of the work.

@@ -6,12 +6,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
 
 use super::margin::{aftermath, margin, writes_in_flight};
-
-/// After an incident, at least this many margins are simulated in full. Caches that were refilled
-/// together need some lifetimes to fall out of step.
-const MARGINS_TO_RECOVER: u64 = 3;
-/// If the rate follows the day, no period is longer than two hours, or than one slice.
-const LONGEST_DAILY_PERIOD: Duration = Duration::from_nanos(2 * 3_600_000_000_000);
+use crate::tuning::{LONGEST_DAILY_PERIOD, MARGINS_TO_RECOVER};
 
 /// Which parts of the duration of a case are calm.
 pub(super) struct Calendar {

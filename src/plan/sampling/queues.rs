@@ -5,7 +5,7 @@ use edgelag_base::Bandwidth;
 use edgelag_model::case::{Case, Load, Population, QueueModel, QueueRules, Resource};
 
 use crate::offered_load::{OfferedLoads, estimate_loads};
-use crate::sampling::SAMPLED_OPERATIONS;
+use crate::tuning::SAMPLED_OPERATIONS;
 
 /// The estimated loads are lower bounds, so they are raised by this factor.
 const HEADROOM: f64 = 1.25;

@@ -14,28 +14,10 @@ use edgelag_model::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, Samp
 use super::capacities::Capacities;
 use super::demand::{Demands, Group, OrderedDemands, Rates};
 use super::periods::Schedule;
-
-/// Even equally popular items differ, for example in size. So at least this many are drawn.
-const MIN_STRATA: u32 = 64;
-/// The thinned reads of a hot key take this share of the operations of a trial.
-const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
-/// If there are few keys, their thinned reads take this share together. It must be well below the
-/// half that a schedule may take, or none with thinned reads would be affordable.
-const SHARE_OF_ALL_KEYS: f64 = 0.25;
-/// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
-/// simulated anyway.
-const READS_OF_AN_ENTRY: f64 = 2.0;
-/// A time in which this many reads are expected passes without one in 2 of 10⁹ cases.
-const READS_TO_STAY_CACHED: f64 = 20.0;
-/// The work of a fetch, as a multiple of that of a hit.
-const WORK_OF_A_FETCH: f64 = 2.0;
-/// The variance of "a read is stale" that all reads of a key share, because they depend on the same
-/// writes. It is at most a quarter.
-const SHARED_VARIANCE: f64 = 0.1;
-
-/// Writes have metrics of their own, however rare they are. Their relative error counts this much
-/// beside that of reads.
-const IMPORTANCE_OF_WRITES: f64 = 0.1;
+use crate::tuning::{
+    IMPORTANCE_OF_WRITES, MIN_STRATA, READS_OF_AN_ENTRY, READS_TO_STAY_CACHED, SHARE_OF_A_HOT_KEY,
+    SHARE_OF_ALL_KEYS, SHARED_VARIANCE, WORK_OF_A_FETCH,
+};
 
 /// The bands of all items with their work, for one schedule.
 pub(super) struct Allocation {
