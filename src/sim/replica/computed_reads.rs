@@ -53,7 +53,8 @@ impl ReplicaHandler<'_, '_> {
             self.meter.count_origin_response(
                 reader,
                 key,
-                outcome.snapshot,
+                self.group
+                    .without_expired(key, outcome.snapshot, outcome.snapshot.read_at),
                 outcome.is_from_leader,
                 weight,
             );
