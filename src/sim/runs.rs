@@ -315,13 +315,19 @@ pub(crate) fn run_recorded(
 /// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a
 /// price for storage.
 fn measure_storage(trial: &Trial, observations: &mut Observations) {
-    let namespaces = &trial.case.namespaces;
-    for (namespace, tally) in namespaces.iter().zip(&mut observations.namespaces) {
+    for (index, tally) in trial
+        .case
+        .namespace_indices()
+        .zip(&mut observations.namespaces)
+    {
+        let namespace = &trial.case.namespaces[index];
         let price = namespace.price.as_ref();
         if !price.is_some_and(|price| price.charges(CostItem::Storage)) {
             continue;
         }
 
-        tally.total.stored_bytes = namespace.catalog.initial_bytes(trial.stream(namespace));
+        tally.total.stored_bytes = namespace
+            .catalog
+            .initial_bytes(trial.existence_stream(index));
     }
 }

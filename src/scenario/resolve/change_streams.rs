@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
+use edgelag_base::NamespaceIx;
 use edgelag_base::limits::{POPULATIONS, RECEIVERS};
-use edgelag_base::{NamespaceIx, Probability};
 use edgelag_model::case::{Case, ChangeStream, Namespace, Population};
 
 use crate::check::names::find_namespace;
@@ -177,15 +177,11 @@ fn check_same_keys(
         ));
     }
 
-    // If only some keys exist at the start, each namespace draws them at random. The two namespaces
-    // would then start with different keys.
-    let existing = source.catalog.existing();
-    let is_all_or_none = existing == Probability::ZERO || existing == Probability::ONE;
-    if receiver.catalog.existing() != existing || !is_all_or_none {
+    if receiver.catalog.existing() != source.catalog.existing() {
         errors.push(Diagnostic::new_with_help(
             "a namespace and its source must start with the same values",
             receiver_spec.keys.span(),
-            "set keys.existing to 0 or to 1 in both",
+            "give both the same keys.existing",
         ));
     }
 }

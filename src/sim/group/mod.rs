@@ -72,6 +72,8 @@ pub(crate) struct ReplicaGroup<'a> {
 
     /// The random stream for draws that belong to no operation.
     pub(crate) stream: RngStream,
+    /// Which keys exist when the trial begins.
+    pub(crate) initial_versions: InitialVersions,
     pub(crate) replicas: Replicas,
     /// How often a fault has returned a replica to an older version.
     pub(crate) rollbacks: u64,
@@ -117,7 +119,8 @@ impl<'a> ReplicaGroup<'a> {
         retention: Option<RetentionRules>,
     ) -> ReplicaGroup<'a> {
         let spec = &trial.case.namespaces[index];
-        let replicas = initial_replicas(trial, index);
+        let initial_versions = spec.catalog.initial_versions(trial.existence_stream(index));
+        let replicas = initial_replicas(trial, index, initial_versions);
         let retention = retention.and_then(|rules| Retention::new(rules, spec, &replicas));
         let clocks = clocks(trial, spec);
         let replays_log = spec.has_faults
@@ -134,6 +137,7 @@ impl<'a> ReplicaGroup<'a> {
             membership: Membership::new(spec.placement.at.len()),
             terms: Terms::default(),
             stream: trial.stream(spec),
+            initial_versions,
             replicas,
             rollbacks: 0,
             probe_joins: ReadJoins::default(),
@@ -176,7 +180,7 @@ impl<'a> ReplicaGroup<'a> {
         let commit_history = CommitHistory::from(&*self.commits.ledger());
         let versions = VersionHistory::new(
             self.spec.placement.count(),
-            self.initial_versions(),
+            self.initial_versions,
             commit_history.written(),
             &self.applied_log,
             self.replicas.into_expirations(),
@@ -187,11 +191,6 @@ impl<'a> ReplicaGroup<'a> {
             commit_history: Arc::new(commit_history),
             caches,
         }
-    }
-
-    /// Which keys exist when the trial begins.
-    pub(crate) fn initial_versions(&self) -> InitialVersions {
-        self.spec.catalog.initial_versions(self.stream)
     }
 
     /// The keys that any replica has received, and those of `unapplied` writes, in ascending order.
@@ -272,9 +271,8 @@ impl<'a> ReplicaGroup<'a> {
 
 /// The replicas with their initial versions, with the namespace's rule for which of two versions
 /// they keep, and with a log if the policy or a session token refers to it.
-fn initial_replicas(trial: &Trial, index: NamespaceIx) -> Replicas {
+fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions) -> Replicas {
     let spec = &trial.case.namespaces[index];
-    let initial = spec.catalog.initial_versions(trial.stream(spec));
     let mut replicas = Replicas::new(spec.placement.count(), initial);
     if let Some(first) = spec.policy.first_stand_in() {
         replicas = replicas.with_stand_ins(first);

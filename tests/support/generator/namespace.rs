@@ -24,15 +24,10 @@ pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> Part {
         .map(flow::align_keys)
 }
 
-/// A copy has the keys of its source, of which all or none exist at the start.
-fn share_keys_with_copy(mut settings: Settings) -> Settings {
-    const EXISTING: &str = "namespace.kv.keys.existing";
-
+/// Gives a copy the keys of its source.
+fn share_keys_with_copy(settings: Settings) -> Settings {
     if !settings.has("namespace.copy") {
         return settings;
-    }
-    if settings.get(EXISTING) == Some(&0.5.into()) {
-        settings = settings.without(EXISTING);
     }
     settings.with_copy("namespace.kv.keys", "namespace.copy.keys")
 }

@@ -177,7 +177,7 @@ impl ReplicaGroup<'_> {
             let version = if self.is_stand_in(replica) {
                 Version::NONE
             } else {
-                self.initial_versions().of(key)
+                self.initial_versions.of(key)
             };
             let mut destroyed = self.surviving_version(replica, key);
             // Without a leader, a write can have committed before any replica has applied it.

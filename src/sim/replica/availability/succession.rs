@@ -19,7 +19,7 @@ impl ReplicaGroup<'_> {
                 .iter()
                 .map(|&key| (key, self.replicas.latest_version(leader, key)))
                 .collect(),
-            initial: self.initial_versions(),
+            initial: self.initial_versions,
         };
 
         // The leader has not heard that its predecessor went on without its disk. So it still has
