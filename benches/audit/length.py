@@ -7,7 +7,8 @@
 
 Each random scenario combines three to five features, with delays from milliseconds to days. It runs
 once with default settings, and once with trials eight times as long. The audit fails if any metric
-differs by more than chance allows. Refusals, and runs over twice the budget or 1 GB, are listed.
+differs by more than chance allows. It also lists refusals, runs over twice the budget or 1 GB, and
+runs that can't decide a threshold at twice the value of the long trials.
 """
 
 import argparse
@@ -15,10 +16,10 @@ import json
 import math
 import os
 import random
+import resource
 import subprocess
 import sys
 import tempfile
-import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
@@ -28,6 +29,9 @@ from audit import TARGET
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
 REGIONS = ["IAD", "FRA", "SIN"]
 MAX_CPU_SECONDS, MAX_BYTES = 40, 1e9
+
+# The metrics that get a threshold, with the unit in which results report them.
+THRESHOLD_UNITS = {"stale_rate": "", "flow_failures": "", "read.p99": "s"}
 
 # Planning ignores delays below 1% of a trial, and histogram buckets are about as wide.
 RELATIVE_TOLERANCE = 0.02
@@ -172,6 +176,7 @@ class Run:
     error: str
     cpu_seconds: float
     peak_bytes: float
+    is_inconclusive: bool = False
 
 
 def run(arguments, text, *options):
@@ -183,11 +188,9 @@ def run(arguments, text, *options):
             process = subprocess.Popen(
                 [*command, "--threads", "1", *options], cwd=folder, stdout=stdout, stderr=stderr
             )
-        timer = threading.Timer(arguments.timeout, process.kill)
-        timer.start()
+        resource.prlimit(process.pid, resource.RLIMIT_CPU, (arguments.timeout, arguments.timeout))
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
-        timer.cancel()
 
         result = Run({}, 0, "", usage.ru_utime + usage.ru_stime, 1_024 * usage.ru_maxrss)
         if process.returncode not in (0, 1, 3):
@@ -196,6 +199,7 @@ def run(arguments, text, *options):
             result.error = errors[0] if errors else "timed out"
             return result
 
+        result.is_inconclusive = process.returncode == 3
         metrics = json.loads((folder / "stdout").read_text())["metrics"]
         result.metrics = {metric["metric"]: metric for metric in metrics}
         manifest = json.loads((folder / "out/run.json").read_text())
@@ -216,21 +220,43 @@ def differ(short, long):
     return high["value"] - low["value"] > 2 * margins + RELATIVE_TOLERANCE * high["value"]
 
 
+def open_thresholds(short, long):
+    """Lists the thresholds at twice the long run's values that the short run hasn't decided yet."""
+    thresholds = []
+    for name, unit in THRESHOLD_UNITS.items():
+        limit = 2 * (long.metrics.get(name, {}).get("value") or 0)
+        high = short.metrics.get(name, {}).get("ci_hi")
+        is_valid = limit > 0 and (unit or limit < 1)
+        if is_valid and (high is None or high >= limit):
+            thresholds.append(f"{name} < {limit:.9f}{unit}")
+    return thresholds
+
+
+def budget_findings(result):
+    if result.cpu_seconds <= MAX_CPU_SECONDS and result.peak_bytes <= MAX_BYTES:
+        return []
+    cost = f"{result.cpu_seconds:.0f} CPU seconds, {result.peak_bytes / 1e6:.0f} MB"
+    return [("over budget", cost)]
+
+
 def examine(arguments, number):
     """Returns the findings for one scenario, as pairs of a kind and details."""
     text = Scenario(arguments.seed, number).text()
     short = run(arguments, text)
 
-    findings = []
-    if short.cpu_seconds > MAX_CPU_SECONDS or short.peak_bytes > MAX_BYTES:
-        cost = f"{short.cpu_seconds:.0f} CPU seconds, {short.peak_bytes / 1e6:.0f} MB"
-        findings.append(("over budget", cost))
+    findings = budget_findings(short)
     if short.error:
         return [*findings, ("no result", short.error)]
 
     long = run(arguments, text, "--duration", f"{8 * short.duration:.0f}s", "--trials", "4")
     if long.error:
         return [*findings, ("not compared", long.error)]
+
+    if thresholds := open_thresholds(short, long):
+        checked = run(arguments, text, *(f"--require={threshold}" for threshold in thresholds))
+        findings = findings or budget_findings(checked)
+        if checked.error or checked.is_inconclusive:
+            findings.append(("inconclusive", checked.error or ", ".join(thresholds)))
 
     changes = [
         f"{name} {metric['value']:.4g} -> {long.metrics[name]['value']:.4g}"
@@ -248,7 +274,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--count", type=int, default=200)
     parser.add_argument("--only", type=int, nargs="+", metavar="NUMBER", help="run just these")
-    parser.add_argument("--timeout", type=float, default=300, help="seconds per run")
+    parser.add_argument("--timeout", type=int, default=300, help="CPU seconds per run")
     parser.add_argument("--show", type=int, metavar="NUMBER", help="print one scenario")
     arguments = parser.parse_args()
     if arguments.show is not None:
@@ -256,7 +282,9 @@ def main():
         return
 
     numbers = arguments.only or range(arguments.count)
-    counts = dict.fromkeys(["agrees", "differs", "not compared", "no result", "over budget"], 0)
+    counts = dict.fromkeys(
+        ["agrees", "differs", "not compared", "no result", "inconclusive", "over budget"], 0
+    )
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         results = pool.map(lambda number: examine(arguments, number), numbers)
         for number, findings in zip(numbers, results, strict=True):
