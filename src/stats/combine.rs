@@ -53,6 +53,12 @@ impl SampledEstimate {
             .variation
             .event_weight
             .max(other.variation.event_weight);
+        self.variation.unseen_tail =
+            linear(self.variation.unseen_tail, other.variation.unseen_tail);
+        self.variation.empty_trials = self
+            .variation
+            .empty_trials
+            .min(other.variation.empty_trials);
         self.estimate.value = linear(self.estimate.value, other.estimate.value);
         self.estimate.n = self.estimate.n.saturating_add(other.estimate.n);
         self

@@ -131,6 +131,15 @@ impl SampledEstimate {
         self
     }
 
+    /// Raises the upper end of a mean's interval by `tail`, in the mean's unit, to cover large values
+    /// that were too rare for the trials to draw.
+    #[must_use]
+    pub fn with_unseen_tail(mut self, tail: f64) -> SampledEstimate {
+        self.variation.unseen_tail = tail;
+        self.update_interval();
+        self
+    }
+
     /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
     #[must_use]
     pub fn in_unit(mut self, size: f64) -> SampledEstimate {
@@ -141,6 +150,7 @@ impl SampledEstimate {
 
         self.estimate = self.estimate.in_unit(size);
         self.variation.event_weight /= size;
+        self.variation.unseen_tail /= size;
         self.variation.lower_bound = self.variation.lower_bound.map(|bound| bound / size);
         for deviation in &mut self.variation.deviations {
             *deviation /= size;
@@ -165,10 +175,13 @@ impl SampledEstimate {
 /// the trials' ratios with the classical interval. Its upper end is higher if the trials are
 /// skewed.
 pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
-    wide_ratio(trials)
+    let mut ratio = wide_ratio(trials)?;
+    ratio.variation.empty_trials = trials.iter().filter(|&&trial| trial == (0.0, 0)).count();
+    ratio.update_interval();
+    Some(ratio)
 }
 
-/// [`sampled_ratio`] for an n of up to 128 bits.
+/// Returns the ratio and its deviations, but no interval yet, for an n of up to 128 bits.
 fn wide_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<SampledEstimate> {
     let total_y: f64 = trials.iter().map(|&(y, _)| y).sum();
     let total_n: u128 = trials.iter().map(|&(_, n)| n.into()).sum();
@@ -189,7 +202,7 @@ fn wide_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<SampledEstima
 
     let estimate = Estimate {
         value: ratio,
-        interval: variation.interval(ratio, CONFIDENCE),
+        interval: None,
         trials: trials.len() as u32,
         n: u64::try_from(total_n).unwrap_or(u64::MAX),
     };
@@ -304,5 +317,23 @@ mod tests {
         let rate = sampled_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);
         let (low, high) = rate.estimate.interval.unwrap();
         assert!(low <= 0.0 && (high - 2.0 * 3.69).abs() < 0.1, "{high}");
+    }
+
+    #[test]
+    fn trials_without_values_do_not_narrow_the_interval_of_a_mean() {
+        let values = [(10.0, 1), (36.0, 3), (13.0, 1)];
+        for count in 1..=values.len() {
+            let mut trials = values[..count].to_vec();
+            let lower_end = |trials: &[(f64, u64)]| {
+                ratio(trials)
+                    .unwrap()
+                    .interval
+                    .map(|(low, _)| (low * 1e9).round())
+            };
+            let expected = lower_end(&trials);
+
+            trials.resize(20, (0.0, 0));
+            assert_eq!(lower_end(&trials), expected, "{count} trials with values");
+        }
     }
 }

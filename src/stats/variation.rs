@@ -28,6 +28,10 @@ pub struct TrialVariation {
     pub(crate) effective_count: Option<u64>,
     /// For rates of a weighted sample: what one more typical event would add; otherwise 0.
     pub(crate) event_weight: f64,
+    /// For means: how much rare, large values may add, although no trial drew one.
+    pub(crate) unseen_tail: f64,
+    /// For means: the trials without any value. Their deviation of 0 is no sign of agreement.
+    pub(crate) empty_trials: usize,
     /// For quantiles of histograms: their interval, which is not symmetric.
     pub(crate) quantile: Option<Box<QuantileInterval>>,
     /// For quantiles of censored durations: the durations.
@@ -80,7 +84,7 @@ impl TrialVariation {
         let skewed_high = self.skewed_bound(value, asymmetry, adjusted_confidence);
         Some((
             (value - half_width).max(0.0),
-            (value + half_width).max(skewed_high),
+            (value + half_width + self.unseen_tail).max(skewed_high),
         ))
     }
 
@@ -110,9 +114,16 @@ impl TrialVariation {
         mean * gamma_quantile(mean * mean / variance, z)
     }
 
-    /// Half-width of Student's interval, adjusted for interim analyses; `None` below two trials.
+    /// Half-width of Student's interval, adjusted for interim analyses; `None` unless two trials
+    /// have values.
     pub(crate) fn half_width(&self, confidence: f64) -> Option<f64> {
-        half_width_of_mean(&self.deviations, self.analyses.adjust(confidence))
+        let trials = self.deviations.len();
+        let with_values = trials.saturating_sub(self.empty_trials);
+        let t = student_t(with_values, self.analyses.adjust(confidence))?;
+
+        // Bessel's correction has to count the same trials as the degrees of freedom.
+        let bessel = |count: usize| count as f64 / (count - 1) as f64;
+        Some(t * standard_error(&self.deviations) * (bessel(with_values) / bessel(trials)).sqrt())
     }
 
     /// Whether the variation between trials says too little about an event with this share: it has

@@ -13,6 +13,7 @@ use super::incidents;
 use super::overload::{Overload, find_overload};
 use super::row::Row;
 use super::servers::{ServerTimeline, server_timelines};
+use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
@@ -107,6 +108,7 @@ impl CaseSummary {
         if let Some(queue) = outcome.unknown_queue() {
             rows.retain(|row| !queue.affects(row.measure()));
         }
+        cover_unseen_tails(&mut rows, outcome.case);
         finish_intervals(&mut rows, outcome);
 
         let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =

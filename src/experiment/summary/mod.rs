@@ -20,6 +20,7 @@ mod servers;
 mod sessions;
 mod staleness;
 mod time_stale;
+mod unseen_tails;
 mod utilization;
 
 use rustc_hash::FxHashMap;

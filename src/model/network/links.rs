@@ -196,10 +196,15 @@ impl Network {
         }
     }
 
+    /// Lists every distribution that a message's delay can be drawn from.
+    pub fn random_delays(&self) -> impl Iterator<Item = &Dist<Duration>> {
+        self.jitter.iter().chain(&self.route_delays)
+    }
+
     /// The delay beyond the shortest of its link that at most one of this many `messages` exceeds.
     pub fn rare_extra_delay(&self, messages: f64) -> Duration {
         let mut longest = 0;
-        for delay in self.jitter.iter().chain(&self.route_delays) {
+        for delay in self.random_delays() {
             let rare = delay.rare(messages).as_nanos();
             longest = longest.max(rare.saturating_sub(delay.least().as_nanos()));
         }

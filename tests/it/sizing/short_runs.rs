@@ -226,3 +226,62 @@ fn rare_or_slow_causes_never_pass() {
         );
     }
 }
+
+/// One delay in ten million lasts 100,000 s, so each mean is at least 10 ms.
+#[test]
+fn a_mean_allows_for_delays_that_no_trial_has_drawn() {
+    let spiky = "mixture = [{ weight = 1_000_000, of = '0ms' }, { weight = 0.1, of = '100000s' }]";
+    let reads = "client.users.reads = '1000/s'";
+    let flows = "client.users.arrivals.poisson = '1000/s'";
+
+    for (traffic, delay, mean) in [
+        (reads, format!("client.users.access.{spiky}"), "read.mean"),
+        (reads, format!("network.jitter.{spiky}"), "read.mean"),
+        (
+            flows,
+            format!("client.users.steps = [{{ write = 'kv' }}, {{ read = 'kv', after.{spiky} }}]"),
+            "flow_time.mean",
+        ),
+    ] {
+        let scenario = format!(
+            "network.rtt.constant = '1ms'
+             namespace.kv = {{ keys = 1000, replicas = ['IAD'] }}
+             client.users.at = 'FRA'
+             {traffic}
+             {delay}"
+        );
+        let check = first_threshold(
+            &scenario,
+            &format!("--duration 2s --trials 4 --require {mean}<5ms"),
+        );
+        assert_ne!(check["status"], "pass", "{delay}");
+        assert_covers(&check, 0.011);
+    }
+}
+
+/// Each key is written every 10 s and expires after 1 s, so 1 − e^−0.1 of the reads transfer 1 kB.
+#[test]
+fn expired_values_are_not_transferred() {
+    let scenario =
+        "client.users = { at = 'FRA', reads = '200/s', writes = '100/s', expires = '1s' }
+        namespace.kv.keys = { count = 1000, size = '1kB' }
+        namespace.kv.replicas = ['FRA']
+        namespace.kv.cache.edge.ttl = '1ms'";
+
+    for options in ["--duration 5s", "--duration 60s", "--execution general"] {
+        let results = run(scenario, &format!("--trials 10 {options}"));
+        assert_covers(metric(&results, "origin_bytes"), 200e3 * 0.0952);
+    }
+}
+
+/// Half of the keys were last written with an expiry, and almost all of those are gone.
+#[test]
+fn a_copy_starts_with_the_values_that_have_not_expired_in_its_source() {
+    let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'] }
+        namespace.copy = { keys = 100_000, replicas = ['FRA'], source.namespace = 'kv' }
+        client.guests = { at = 'IAD', namespace = 'kv', writes = '10/s', expires = '1s' }
+        client.members = { at = 'IAD', namespace = 'kv', writes = '10/s' }
+        client.search = { at = 'FRA', namespace = 'copy', reads = '100/s' }";
+
+    assert_covers(metric(&run(scenario, "--trials 10"), "not_found"), 0.5);
+}
