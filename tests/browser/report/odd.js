@@ -42,7 +42,7 @@ export const ODD_SCENARIOS = [
   { name: "hostile-variants", text: hostileVariants() },
   { name: "endless-outage", text: SMALL.replace(CACHE, OUTAGE) },
   { name: "everything-fails", text: SMALL.replace(CACHE, 'timeout = "1ms"'), options: "--set r=2" },
-  { name: "never-fresh", text: SMALL.replace(CACHE, 'cache.edge.ttl = "1000h"') },
+  { name: "never-fresh", text: SMALL.replace(CACHE, 'cache.edge.ttl = "10h"') },
   {
     name: "constant-values",
     text: SMALL.replace(CACHE, "").replace("80ms", "0ms"),

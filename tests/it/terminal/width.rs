@@ -31,7 +31,7 @@ const COMMANDS: [&str; 26] = [
     "check @trace-replay.toml",
     "run @quickstart.toml -v --trials 2",
     "run @two-namespaces.toml -v --trials 2",
-    "run @user-preferences.toml -v --trials 2 --set warmup=20s --set duration=80s",
+    "run @user-preferences.toml -v --trials 2",
     "run @outage-and-refill.toml -v --trials 2",
     "run @cost-of-ttl.toml -v --trials 1 --set warmup=1s --set duration=10s",
     "run @policies-side-by-side.toml -v --trials 1",
@@ -39,7 +39,7 @@ const COMMANDS: [&str; 26] = [
     "run @quickstart.toml",
     "run @capacity-plan-cheapest.toml -v --trials 2 --set warmup=1s --set duration=20s",
     "why @quickstart.toml",
-    "why @user-preferences.toml --location London --set duration=400s --trials 4",
+    "why @user-preferences.toml --location London --set duration=400s --trials 4 --set users.reads=200/s",
     "why @quickstart.toml --location Atlantis",
 ];
 

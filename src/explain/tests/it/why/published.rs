@@ -311,7 +311,8 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize) {
 #[test]
 #[ignore = "slow"]
 fn user_preferences() {
-    let settings = ["duration=9min"];
+    // Only a few keys' rows are checked, but all reads have to be exported and parsed.
+    let settings = ["duration=9min", "client.users.reads=500/s"];
     assert_explanations_hold(&text("user-preferences"), &settings, 1);
 }
 

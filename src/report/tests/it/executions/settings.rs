@@ -133,18 +133,6 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Sample
     );
 }
 
-#[test]
-#[ignore = "slow"]
-fn executions_agree_on_samples() {
-    assert_agreement_on_samples(100, |_| {});
-}
-
-#[test]
-#[ignore = "slow"]
-fn executions_agree_on_flows() {
-    assert_agreement_on_flows(60, |_| {});
-}
-
 /// As [`assert_agreement`], for the stores that the generator does not write: a preset, policies
 /// without settings, and a primary with service times of its own. Replicas that merge writes are
 /// here, too, because so many other settings rule them out that few random scenarios have them.

@@ -45,7 +45,8 @@ fn the_margin_covers_retries() {
 #[test]
 #[ignore = "slow: full runs"]
 fn the_margin_covers_purges_and_expired_entries() {
-    let traffic = "client.users.reads = '70/s'
+    let traffic = "namespace.kv.visibility.writes = 0
+        client.users.reads = '70/s'
         client.users.writes = '10/s'\n";
     for purge in ["repeat_after = '2min'", "delay.constant = '2min'"] {
         let rest = formatdoc! {"
@@ -157,6 +158,7 @@ fn the_aftermath_of_a_fault_is_simulated_in_full() {
             duration = '1h'
             namespace.kv.keys.count = 20
             namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
+            namespace.kv.visibility.writes = 0
             client.users.namespace = 'kv'
             client.users.at = ['SJC', 'FRA']
             client.users.reads = '35/s'
