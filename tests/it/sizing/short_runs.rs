@@ -259,18 +259,21 @@ fn a_mean_allows_for_delays_that_no_trial_has_drawn() {
     }
 }
 
-/// Each key is written every 10 s and expires after 1 s, so 1 − e^−0.1 of the reads transfer 1 kB.
+/// Each key is written every 10 s. A value becomes readable after 0.5 s and expires 0.5 s later, so
+/// 1 − e^−0.05 of the reads transfer 1 kB.
 #[test]
-fn expired_values_are_not_transferred() {
+fn reads_of_the_past_transfer_no_expired_values() {
     let scenario =
         "client.users = { at = 'FRA', reads = '200/s', writes = '100/s', expires = '1s' }
         namespace.kv.keys = { count = 1000, size = '1kB' }
-        namespace.kv.replicas = ['FRA']
+        namespace.kv.replicas = ['FRA', 'IAD', 'SIN']
+        namespace.kv.replication.consensus.reads.past = '500ms'
+        network.rtt.constant = '0ms'
         namespace.kv.cache.edge.ttl = '1ms'";
 
     for options in ["--duration 5s", "--duration 60s", "--execution general"] {
         let results = run(scenario, &format!("--trials 10 {options}"));
-        assert_covers(metric(&results, "origin_bytes"), 200e3 * 0.0952);
+        assert_covers(metric(&results, "origin_bytes"), 200e3 * 0.0488);
     }
 }
 
