@@ -5,7 +5,7 @@
 
 use edgelag_base::Duration;
 use edgelag_base::dist::{Dist, PointMass};
-use edgelag_model::case::{Case, MetricName, Stat, TypicalWeights};
+use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
 
 use super::Row;
 
@@ -18,9 +18,6 @@ const MAX_PROBABILITY: f64 = 1e-3;
 /// A tail matters if it carries more than this fraction of its distribution's mean. An exponential
 /// tail never does.
 const MIN_FRACTION_OF_MEAN: f64 = 0.02;
-
-/// A request travels to its coordinator, on to the replicas, and all the way back.
-const HOPS_PER_REQUEST: f64 = 4.0;
 
 /// The tail of one of the delays that a time consists of.
 struct Tail {
@@ -69,9 +66,9 @@ impl Tail {
 /// Widens the intervals of all mean latencies and mean flow times.
 pub(super) fn cover_unseen_tails(rows: &mut [Row], case: &Case) {
     let network_tails = |requests: usize| {
-        case.network
-            .random_delays()
-            .filter_map(move |delay| Tail::new(delay, HOPS_PER_REQUEST * requests as f64))
+        case.network.random_delays().filter_map(move |delay| {
+            Tail::new(delay, f64::from(Delays::HOPS_PER_REQUEST) * requests as f64)
+        })
     };
 
     for index in case.namespace_indices() {

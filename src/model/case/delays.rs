@@ -19,9 +19,6 @@ use crate::workload::OpKind;
 /// Planning allows one of this many random delays to be longer than assumed.
 const PLANNED_DRAWS: f64 = 1_000.0;
 
-/// A request travels to its coordinator, on to the replicas, and all the way back.
-const HOPS_PER_REQUEST: u32 = 4;
-
 /// Even if half of all attempts conflict, only one update in a thousand retries more often.
 const PLANNED_CONFLICTS: u8 = 10;
 
@@ -59,6 +56,9 @@ pub struct Delays {
 }
 
 impl Delays {
+    /// A request travels to its coordinator, on to the replicas, and all the way back.
+    pub const HOPS_PER_REQUEST: u32 = 4;
+
     /// Returns the delays to plan a trial with, which take each distribution at its p99.9 or more.
     pub fn planned(case: &Case, index: NamespaceIx) -> Delays {
         DelayEstimator {
@@ -211,7 +211,7 @@ impl DelayEstimator<'_> {
                 let usual =
                     self.network_time(namespace) + delays.replica_service + delays.cache_service;
                 Duration::from_nanos_f64(factor * usual.as_nanos() as f64)
-                    + added * HOPS_PER_REQUEST
+                    + added * Delays::HOPS_PER_REQUEST
             }
             FaultEffect::Clock { ahead, .. } => {
                 delays.clock_skew += Duration::from_nanos_f64(ahead.abs());
@@ -341,7 +341,9 @@ impl DelayEstimator<'_> {
             }
         }
 
-        self.within_trial(hop * HOPS_PER_REQUEST + case.network.rare_extra_delay(self.draws))
+        self.within_trial(
+            hop * Delays::HOPS_PER_REQUEST + case.network.rare_extra_delay(self.draws),
+        )
     }
 
     /// Caps a network delay. A trial that's shorter than one message has no steady state to reach.

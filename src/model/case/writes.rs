@@ -14,12 +14,15 @@ const RANK_STEP: f64 = 1.25;
 impl Case {
     /// The clients whose writes reach a namespace, directly or through streams of changes.
     pub fn writers(&self, index: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
-        let origin = self
-            .streams_into(index)
-            .last()
-            .map_or(index, |it| it.source);
-        self.clients(origin)
+        self.clients(self.ultimate_source(index))
             .filter(|it| it.writes_per_second() > 0.0)
+    }
+
+    /// Follows change streams back to the namespace that clients write to, which may be `index`.
+    pub fn ultimate_source(&self, index: NamespaceIx) -> NamespaceIx {
+        self.streams_into(index)
+            .last()
+            .map_or(index, |stream| stream.source)
     }
 
     /// The writes per second that reach a namespace.

@@ -187,12 +187,7 @@ impl<'a> Trial<'a> {
     /// The random stream that decides which keys exist at the start. A namespace that is fed by a
     /// change stream uses its source's, so that both start with the same values.
     pub(crate) fn existence_stream(&self, index: NamespaceIx) -> RngStream {
-        let origin = self
-            .case
-            .streams_into(index)
-            .last()
-            .map_or(index, |changes| changes.source);
-        self.stream(&self.case.namespaces[origin])
+        self.stream(&self.case.namespaces[self.case.ultimate_source(index)])
     }
 
     /// The network delay of a request or a response; `None` within one location.
