@@ -59,18 +59,18 @@ fn size_of_run(cases: &[Case]) -> String {
     )
 }
 
-/// The trials of a case and their work. A run ends between its first and its last round.
+/// The trials of a case and their work. A run ends between its pilot and its last round.
 fn planned_work(cases: &[Case]) -> String {
     let rounds = || {
         cases
             .iter()
-            .flat_map(|it| [it.rounds.first(), it.rounds.last()])
+            .flat_map(|it| [it.rounds.pilot(), it.rounds.last()])
     };
     let operations = |trials: fn(Rounds) -> u32| {
         let of_case = |case: &Case| case.simulated_operations() * f64::from(trials(case.rounds));
         round_to_four_digits(cases.iter().map(of_case).sum()).ceil()
     };
-    let totals = [operations(Rounds::first), operations(Rounds::last)];
+    let totals = [operations(Rounds::pilot), operations(Rounds::last)];
     let durations = cases.iter().map(|case| case.duration.as_secs_f64());
 
     format!(

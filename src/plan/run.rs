@@ -8,8 +8,8 @@ use crate::sampling::queues::queues_look_known;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, is_sampled_early};
 use crate::tuning::{
-    BUDGET, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS, MAX_OPERATIONS, MIN_FIRST_TRIALS,
-    SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
+    BUDGET, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_UNDERESTIMATE,
+    MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
 };
 use crate::work::{counted_work, estimate_events};
 
@@ -78,10 +78,13 @@ impl RunPlan {
                 needed_effort: effort.ceil(),
             });
         }
-        Ok(RunPlan {
-            sample,
-            rounds: Rounds::growing(first, affordable, options.effort),
-        })
+        let mut rounds = Rounds::growing(first, affordable, options.effort);
+        let may_exceed_budget =
+            MAX_UNDERESTIMATE * f64::from(first) > options.effort.max(1.0) * affordable;
+        if may_exceed_budget && !has_changing_queues(case) {
+            rounds = rounds.with_pilot(PILOT_TRIALS);
+        }
+        Ok(RunPlan { sample, rounds })
     }
 
     /// Stores the plan in the case that it was made for.
@@ -154,12 +157,12 @@ pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
     BUDGET / counted_work(case, events_per_trial)
 }
 
-/// Returns how many budgets a case's first round may take. Queues under changing load get more,
-/// because a sample can't reproduce them.
+/// Returns the predicted cost of the first round, in budgets, above which a case is refused.
 fn max_overdraft(case: &Case) -> f64 {
-    if has_timeline(case) && !case.resources().is_empty() {
-        10.0
-    } else {
-        2.0
-    }
+    if has_changing_queues(case) { 10.0 } else { 2.0 }
+}
+
+/// Queues under changing load may exceed the budget, because a sample can't reproduce them.
+fn has_changing_queues(case: &Case) -> bool {
+    has_timeline(case) && !case.resources().is_empty()
 }

@@ -18,6 +18,13 @@ pub(crate) const FIRST_SHARE: f64 = 1.0 / 32.0;
 pub(crate) const MIN_FIRST_TRIALS: f64 = 4.0;
 pub(crate) const MAX_FIRST_TRIALS: f64 = 10.0;
 
+/// A trial can cost this many times its prediction. If that could exceed the budget, a pilot
+/// measures the cost before the rest of the first round runs.
+pub(crate) const MAX_UNDERESTIMATE: f64 = 3.0;
+
+/// The fewest trials that give a confidence interval.
+pub(crate) const PILOT_TRIALS: u32 = 2;
+
 // Trial length
 //
 // `benches/audit/audit.py` checks verdicts and interval coverage against closed forms, and

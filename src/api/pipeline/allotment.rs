@@ -37,7 +37,7 @@ impl<'a> Pipeline<'a> {
     /// The errors of the store.
     pub fn allot<S: TrialStore>(&self, store: &mut S) -> Result<Allotment, S::Error> {
         let cases = self.plan.cases;
-        let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.first()).collect();
+        let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
         let mut standings: Vec<Standing> = Vec::new();
 
         loop {

@@ -121,6 +121,11 @@ pub fn next_round(scenario: &Scenario, standings: &[Standing]) -> Option<Vec<u32
     for (standing, need) in standings.iter().zip(needs) {
         let rounds = standing.assessment.rounds;
         let so_far = standing.assessment.trials;
+        if so_far < rounds.first() {
+            trials.push(rounds.first());
+            continue;
+        }
+
         let most = match need {
             Need::Nothing => 0.0,
             Need::PartOfBudget => SHARE_FOR_PRECISION * f64::from(rounds.last()),

@@ -64,13 +64,13 @@ impl<'a> CaseTrials<'a> {
         queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
-    /// Returns how many trials fit into the default budget, going by the first round's events.
+    /// Returns how many trials fit into the default budget, going by the pilot's events.
     pub(crate) fn affordable(&self) -> f64 {
-        let first_round = self.trials.iter().take(self.case.rounds.first() as usize);
-        let count = first_round.len() as f64;
+        let pilot = self.trials.iter().take(self.case.rounds.pilot() as usize);
+        let count = pilot.len() as f64;
         affordable_trials(
             self.case,
-            first_round.map(|trial| trial.events as f64).sum::<f64>() / count,
+            pilot.map(|trial| trial.events as f64).sum::<f64>() / count,
         )
     }
 

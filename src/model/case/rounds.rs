@@ -8,6 +8,7 @@ const GROWTH: u32 = 4;
 /// The numbers of trials after which a run looks at a case, and decides whether to go on.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounds {
+    pilot: u32,
     first: u32,
     last: u32,
     /// The factor on the default budget; `None` if the scenario fixes the number of trials.
@@ -18,6 +19,7 @@ impl Rounds {
     /// One round with this many trials.
     pub fn fixed(trials: u32) -> Rounds {
         Rounds {
+            pilot: trials,
             first: trials,
             last: trials,
             effort: None,
@@ -34,9 +36,21 @@ impl Rounds {
             last = most.min(GROWTH * last);
         }
         Rounds {
+            pilot: first,
             first,
             last,
             effort: Some(effort),
+        }
+    }
+
+    /// Lets the first round end after as few as `trials`, if those use up the budget.
+    ///
+    /// That decision looks only at their cost, not at their results, so it widens no interval.
+    #[must_use]
+    pub fn with_pilot(self, trials: u32) -> Rounds {
+        Rounds {
+            pilot: trials.clamp(1, self.first),
+            ..self
         }
     }
 
@@ -52,10 +66,14 @@ impl Rounds {
         let Some(effort) = self.effort else {
             return self;
         };
+
+        // A low effort drops later rounds, but doesn't shorten the first.
+        let first = ((effort.max(1.0) * affordable).round() as u32).clamp(self.pilot, self.first);
         Rounds {
+            first,
             last: self
                 .last
-                .min(Rounds::growing(self.first, affordable, effort).last),
+                .min(Rounds::growing(first, affordable, effort).last),
             ..self
         }
     }
@@ -65,7 +83,12 @@ impl Rounds {
         self.effort.is_none().then_some(self.first)
     }
 
-    /// The trials that the case gets in any event.
+    /// Returns the trials that always run, and whose events measure the cost of a trial.
+    pub fn pilot(self) -> u32 {
+        self.pilot
+    }
+
+    /// Returns the trials after which a case can first be decided.
     pub fn first(self) -> u32 {
         self.first
     }
@@ -99,6 +122,22 @@ mod tests {
             (300, &[10, 40, 160, 300]),
         ] {
             let rounds = Rounds::growing(10, f64::from(most), 1.0);
+            assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
+        }
+    }
+
+    #[test]
+    fn an_expensive_pilot_shortens_the_first_round() {
+        for (effort, affordable, expected) in [
+            (1.0, 0.5, &[2][..]),
+            (1.0, 3.0, &[3]),
+            (1.0, 50.0, &[4, 10]),
+            (0.1, 5.0, &[4]),
+            (4.0, 1.0, &[4]),
+        ] {
+            let rounds = Rounds::growing(4, 10.0, effort)
+                .with_pilot(2)
+                .limited_to(affordable);
             assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
         }
     }

@@ -16,7 +16,7 @@ fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
     let plan = Plan { cases, execution };
     let mut outcomes: Vec<_> = cases.iter().map(|it| CaseTrials::new(it, &plan)).collect();
 
-    let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.first()).collect();
+    let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
     loop {
         for (outcome, count) in outcomes.iter_mut().zip(counts) {
             outcome.analyses = InterimAnalyses::new(outcome.case.rounds.totals().count() as u32);
