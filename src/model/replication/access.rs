@@ -29,6 +29,13 @@ impl ReplicaAccess<'_> {
         self.replicas().read(replica, key, now)
     }
 
+    /// Returns `version`, or "not found" if it has expired by `now`.
+    pub(super) fn apply_expiry(&self, key: KeyId, version: Version, now: Time) -> Version {
+        self.replicas()
+            .expirations()
+            .apply_expiry(key, version, now)
+    }
+
     /// The log, if the replicas keep one.
     pub(super) fn log(&self) -> Option<&Log> {
         self.replicas().log()

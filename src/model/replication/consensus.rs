@@ -674,7 +674,12 @@ fn read_past(replica: ReplicaIx, age: Duration, read: &Exchange, context: &mut P
     let target = log.as_of(read.begun.earlier_by(age));
 
     if log.has_reached(replica, target) {
-        context.reply(log.version_at(read.key, target.position));
+        let version = log.version_at(read.key, target.position);
+        context.reply(
+            context
+                .replicas
+                .apply_expiry(read.key, version, context.now),
+        );
     } else {
         context.await_log(replica, target);
     }

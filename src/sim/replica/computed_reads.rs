@@ -53,8 +53,7 @@ impl ReplicaHandler<'_, '_> {
             self.meter.count_origin_response(
                 reader,
                 key,
-                self.group
-                    .without_expired(key, outcome.snapshot, outcome.snapshot.read_at),
+                outcome.snapshot,
                 outcome.is_from_leader,
                 weight,
             );

@@ -144,9 +144,8 @@ impl ReplicaHandler<'_, '_> {
         let key = read.exchange.key;
         let weight = self.weight(read.requester, key);
         let is_from_leader = self.group.leads(read.exchange.coordinator);
-        let sent = self.group.without_expired(key, result, result.read_at);
         self.meter
-            .count_origin_response(reader, key, sent, is_from_leader, weight);
+            .count_origin_response(reader, key, result, is_from_leader, weight);
 
         if let Some(since) = read.waiting_since
             && result.read_at > since

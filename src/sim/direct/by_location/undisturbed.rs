@@ -133,7 +133,7 @@ impl GroupReads<'_> {
             meter.count_origin_response(
                 cache.location,
                 key,
-                group.without_expired(key, outcome.snapshot, outcome.snapshot.read_at),
+                outcome.snapshot,
                 outcome.is_from_leader,
                 WEIGHT,
             );
