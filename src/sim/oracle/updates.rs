@@ -114,14 +114,22 @@ impl Updates {
 
             // The update has not read the committed versions between its base and its own version,
             // and overwrites them.
-            for earlier in writes[..index].iter_mut().rev() {
-                if earlier.version <= base {
-                    break;
-                }
+            let mut unchecked = &mut writes[..index];
+            while let [older @ .., earlier] = unchecked
+                && earlier.version > base
+            {
+                let mut remaining = older.len();
                 if earlier.has_committed() {
                     conflict.has_outdated_base = true;
                     earlier.record_loss(&mut conflict);
+
+                    // That update has already recorded the losses since its own base. Visiting them
+                    // again would take quadratic time on a hot key with a long think time.
+                    if let Some(earlier_base) = earlier.base {
+                        remaining = older.partition_point(|write| write.version <= earlier_base);
+                    }
                 }
+                unchecked = &mut older[..remaining];
             }
         }
 
