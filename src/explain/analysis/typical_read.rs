@@ -44,6 +44,9 @@ pub struct TypicalRead {
 const MAX_SHARE: f64 = 0.03;
 /// It may always simulate this many operations, which take about a hundredth of a second.
 const MIN_OPERATIONS: f64 = 6_000.0;
+/// A larger sample consists mostly of writes, so tracing one key costs as much as a whole trial.
+const MAX_SAMPLED_OPERATIONS: f64 = 2e6;
+
 /// The trace ends when it has about this size, so that memory does not grow with the duration.
 const MAX_TRACE_BYTES: f64 = 16e6;
 /// The size of the steps of an operation on the traced key, which the explanation copies.
@@ -204,13 +207,15 @@ impl StaleKey {
     ) -> Option<Explanation> {
         let case = &scenario.cases[position];
 
+        if !is_affordable(case, until, operations) {
+            return None;
+        }
+
         // To load servers and caches, a sample would have to repeat the first pass of its trial.
         let traced = if case.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
-        } else if is_affordable(case, until, operations) {
-            trace_key_until(case, self.trial, self.namespace, self.key, until)
         } else {
-            return None;
+            trace_key_until(case, self.trial, self.namespace, self.key, until)
         };
 
         let history = &traced.history;
@@ -278,6 +283,10 @@ fn is_complete(facts: &ReadHistory) -> bool {
 /// Whether an explanation takes little time compared with a run with this many operations. It
 /// simulates the trial until the given time.
 fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
+    if let Some(sample) = &case.sample {
+        return sample.operations <= MAX_SAMPLED_OPERATIONS;
+    }
+
     let of_reads = if case.keys_are_independent() {
         COST_OF_ONE_KEY
     } else {
