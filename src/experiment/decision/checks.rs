@@ -119,8 +119,14 @@ impl Check {
     /// the same, or `None` if that would take unreasonably long.
     pub fn effort_to_decide(&self) -> Option<f64> {
         const FACTORS: [f64; 3] = [4.0, 16.0, 64.0];
+        const MIN_TRIALS: u32 = 4;
 
         let value = self.value.as_ref().ok()?;
+        // With fewer trials, most of the margin comes from Student's t, which soon shrinks.
+        if value.estimate.trials < MIN_TRIALS {
+            return Some(FACTORS[0]);
+        }
+
         let (low, high) = value.range();
         let distance = self.threshold.limit - value.value();
         let margin = if distance > 0.0 { high } else { low } - value.value();

@@ -588,6 +588,13 @@ impl<'a> CaseMetrics<'a> {
             {
                 Missing::NotSimulated
             }
+            (MetricName::Staleness | MetricName::TVisibility, _)
+                if scope.namespace().is_some_and(|name| {
+                    self.is_unsampled(&Scope::for_namespace(name), OpLabel::AllWrites)
+                }) =>
+            {
+                Missing::Untested(Lack::Samples)
+            }
             (
                 MetricName::StaleRate
                 | MetricName::Latency

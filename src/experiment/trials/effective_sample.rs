@@ -5,7 +5,9 @@
 
 use edgelag_base::dist::{Dist, LagCycles};
 use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Case, Flow, Independent, MetricName, OpLabel, Stage, TypicalWeights};
+use edgelag_model::case::{
+    Case, Flow, Independent, MetricName, OpLabel, Stage, Tail, TypicalWeights,
+};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Schedule};
 use edgelag_sim::counters::{LocationTally, StationTally, WeightSums};
 use edgelag_stats::{Estimate, SampledEstimate, sampled_ratio, sampled_share};
@@ -23,6 +25,8 @@ pub(crate) struct EffectiveSample {
     effective_writes: Option<f64>,
     /// See [`Case::write_enrichment`].
     enrichment: f64,
+    /// `None` if nothing limits how many reads one write can make stale.
+    stale_limit: Option<StaleLimit>,
     /// Read requests to the replicas.
     fetches: f64,
     /// The measured time divided by the duration of a random fault; `None` without random faults.
@@ -42,6 +46,35 @@ pub(crate) struct EffectiveSample {
     probe_weight: f64,
     /// One of these two, if shares and percentiles are taken of observations instead of `op`.
     observed_weight: Option<f64>,
+}
+
+/// What a staleness bound implies for the stale-read rate.
+///
+/// After 1,000 writes without a stale read, up to 0.3% of writes may still cause some. But if only
+/// 1% of reads follow a write closely enough to be stale, the rate is below 0.003%.
+#[derive(Clone, Copy, PartialEq, Debug)]
+struct StaleLimit {
+    /// The stale-read rate if every write stayed invisible for the whole bound.
+    rate: f64,
+    /// The simulated time divided by the bound. One stall can delay all writes in such a window.
+    windows: f64,
+}
+
+impl StaleLimit {
+    fn new(trials: &CaseTrials, index: NamespaceIx) -> Option<StaleLimit> {
+        let case = trials.case;
+        let bound = case.staleness_bound(
+            index,
+            Tail::for_month(case, index, trials.longest_queue_wait()),
+        );
+        let rate = case.recently_written_fraction(index, bound);
+        let seconds =
+            simulated_seconds(case, &case.typical_weights(index)) * trials.trials.len() as f64;
+        (rate > 0.0 && rate < 1.0).then(|| StaleLimit {
+            rate,
+            windows: seconds / bound.as_secs_f64(),
+        })
+    }
 }
 
 impl EffectiveSample {
@@ -70,6 +103,7 @@ impl EffectiveSample {
                 rate.min(lag_spike_rate(case, index)) * simulated_seconds(case, &weights) * trials
             }),
             enrichment: case.write_enrichment(index),
+            stale_limit: StaleLimit::new(outcome, index),
             fetches: count_fetches(&per_trial(&tallies, |tally| &tally.all)),
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
@@ -129,6 +163,7 @@ impl EffectiveSample {
             commits: 0.0,
             effective_writes: None,
             enrichment: 1.0,
+            stale_limit: None,
             fetches: 0.0,
             faults: None,
             bursts: 0.0,
@@ -183,6 +218,10 @@ impl EffectiveSample {
         EffectiveSample {
             commits: self.commits * fraction,
             effective_writes: self.effective_writes.map(|writes| writes * fraction),
+            stale_limit: self.stale_limit.map(|limit| StaleLimit {
+                windows: limit.windows * fraction,
+                ..limit
+            }),
             fetches: self.fetches * fraction,
             episodes: self.episodes * fraction,
             faults: self.faults.map(|faults| faults * fraction),
@@ -254,7 +293,16 @@ impl EffectiveSample {
         counts: &[(N, N)],
     ) -> Option<SampledEstimate> {
         let operations: u128 = counts.iter().map(|&(_, total)| total.into()).sum();
-        let chances = self.count(metric.definition().independent, operations as f64);
+        let mut chances = self.count(metric.definition().independent, operations as f64);
+        if let Some(limit) = self.stale_limit
+            && (metric, self.op) == (MetricName::StaleRate, OpLabel::READ)
+        {
+            let scaled = chances
+                .min(self.effective_writes.unwrap_or(0.0))
+                .min(limit.windows)
+                / limit.rate;
+            chances = scaled.min(operations as f64 / self.weight()).max(chances);
+        }
 
         let follows_writes = matches!(metric, MetricName::StaleRate | MetricName::Behind);
 

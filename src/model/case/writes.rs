@@ -3,7 +3,7 @@
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 
-use super::{Case, Namespace, Population, Sample, WRITE_KINDS};
+use super::{Case, Namespace, Population, Sample, Stream, WRITE_KINDS};
 use crate::network::Leg;
 use crate::replication::ReplicaLags;
 use crate::workload::OpKind;
@@ -103,6 +103,30 @@ impl Case {
         (variance > 0.0).then(|| mean * mean / variance)
     }
 
+    /// Returns an upper bound on the fraction of reads whose key was written within the preceding
+    /// `window`. It's 1 if reads may be correlated with writes, as in a flow.
+    pub fn recently_written_fraction(&self, index: NamespaceIx, window: Duration) -> f64 {
+        let readers = self
+            .clients(index)
+            .filter(|clients| clients.reads_per_second() > 0.0);
+        let popularity = self.namespaces[index].catalog.popularity();
+        let source = &self.namespaces[self.ultimate_source(index)];
+        if popularity.changes_with_time()
+            || source.catalog.popularity().changes_with_time()
+            || !readers.chain(self.writers(index)).all(acts_independently)
+        {
+            return 1.0;
+        }
+
+        let seconds = window.as_secs_f64() * self.highest_factor();
+        let mut fraction = 0.0;
+        for (key, count) in rank_groups(popularity.count()) {
+            let writes = self.key_rate(self.writers(index), &WRITE_KINDS, key);
+            fraction += count * popularity.share(key, Time::ZERO) * (writes * seconds).min(1.0);
+        }
+        fraction.min(1.0)
+    }
+
     /// The rate at which some clients start operations of these kinds on one key.
     fn key_rate<'a>(
         &self,
@@ -126,6 +150,19 @@ impl Case {
         }
         rate
     }
+}
+
+/// Returns true if clients start operations at independent times, on keys that follow the
+/// namespace's popularity.
+fn acts_independently(clients: &Population) -> bool {
+    let is_smooth = |stream: &Stream| {
+        stream.process.is_steady() || stream.process.follows_day() || stream.peak.is_some()
+    };
+    clients.step.is_none()
+        && clients.fills_misses_of.is_none()
+        && clients.read_keys.is_none()
+        && clients.write_keys.is_none()
+        && clients.streams.iter().all(is_smooth)
 }
 
 /// A typical key of each group of similar ranks, with the size of the group.

@@ -429,6 +429,8 @@ pub(super) fn check_in_words(run: &DecidedRun, case: usize, check: &Check) -> St
         (_, Some(_)) if value.is_unbounded() => {
             Some("; it outlasts the trial, so set a longer `duration`".to_owned())
         }
+        // A run stops at its first failure, whatever the effort.
+        _ if run.candidate(case).assessment.status() == Status::Fail => None,
         (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
             Some(effort) => match check.effort_to_decide() {
                 Some(factor) => format!("; try --effort {}", factor * effort),

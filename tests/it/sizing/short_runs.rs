@@ -277,6 +277,20 @@ fn reads_of_the_past_transfer_no_expired_values() {
     }
 }
 
+/// Every value has expired by the time it becomes readable, and "not found" isn't cached.
+#[test]
+fn caches_store_no_expired_values_from_the_past() {
+    let scenario = "client.users = { at = 'FRA', reads = '200/s', writes = '10/s', expires = '1s' }
+        namespace.kv.keys = 10
+        namespace.kv.replicas = ['FRA', 'IAD', 'SIN']
+        namespace.kv.replication.consensus.reads.past = '2s'
+        namespace.kv.cache.edge = { ttl = '5s', negative = false, coalesce = false }";
+    assert_covers(
+        metric(&run(scenario, "--trials 4"), "origin_requests"),
+        200.0,
+    );
+}
+
 /// Half of the keys were last written with an expiry, and almost all of those are gone.
 #[test]
 fn a_copy_starts_with_the_values_that_have_not_expired_in_its_source() {
@@ -287,4 +301,85 @@ fn a_copy_starts_with_the_values_that_have_not_expired_in_its_source() {
         client.search = { at = 'FRA', namespace = 'copy', reads = '100/s' }";
 
     assert_covers(metric(&run(scenario, "--trials 10"), "not_found"), 0.5);
+}
+
+/// With uniform keys, the stale-read rate is each key's write rate times the mean lag.
+fn rarely_stale(keys: u32, lag: &str) -> String {
+    format!(
+        "network.rtt.constant = '0ms'
+        namespace.kv = {{ keys = {keys}, replicas = ['IAD', 'FRA'], replication.primary-backup.{lag} }}
+        client.users = {{ at = 'FRA', reads = '5000/s', writes = '1/s' }}"
+    )
+}
+
+#[test]
+fn a_short_lag_passes_without_thousands_of_writes() {
+    let check = first_threshold(
+        &rarely_stale(1_000_000, "lag = '100ms'"),
+        "--trials 4 --require stale_rate<0.1%",
+    );
+    assert_eq!(check["status"], "pass", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn intervals_cover_stale_reads_that_are_too_rare_to_see() {
+    for keys in [1_000, 100_000] {
+        for (lag, mean_seconds) in [
+            ("lag = '10ms'", 0.01),
+            ("fan_out.pull = '2s'", 1.0),
+            (
+                "lag.mixture = [{ weight = 99, of = '0ms' }, { weight = 1, of = '60s' }]",
+                0.6,
+            ),
+        ] {
+            let results = run(&rarely_stale(keys, lag), "--trials 4");
+            assert_covers(
+                metric(&results, "stale_rate"),
+                mean_seconds / f64::from(keys),
+            );
+        }
+    }
+}
+
+/// Writes to other keys say nothing about the one key that Frankfurt polls. That key is stale 0.1%
+/// of the time, and gets 200 of every 5,200 reads.
+#[test]
+fn a_hot_key_needs_its_own_writes() {
+    let scenario = "network.rtt.constant = '0ms'
+        namespace.kv = { keys = 10_000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '1s' }
+        client.users = { at = 'IAD', reads = '5000/s', writes = '10/s' }
+        client.poll = { at = 'FRA', reads = '200/s', keys.popularity.hot-spot = { keys = '0.01%', operations = '100%' } }";
+    let check = first_threshold(scenario, "--trials 4 --require stale_rate<0.003%");
+    assert_ne!(check["status"], "pass", "{check}");
+}
+
+/// Each read goes to nine replicas, which makes a trial far more expensive than predicted.
+#[test]
+#[ignore = "slow"]
+fn before_release_an_expensive_first_round_ends_after_its_pilot() {
+    let folder = Folder::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
+    folder.edgelag("run s.toml -o out --duration 30min").run();
+    assert_eq!(folder.json("out/run.json")["cases"][0]["trials"], 2);
+}
+
+#[test]
+fn staleness_without_a_sampled_write_is_untested() {
+    let scenario = rarely_stale(10, "lag = '1s'").replace("'1/s'", "'1/day'");
+    let check = first_threshold(
+        &scenario,
+        "--duration 1s --trials 4 --require staleness.p99<1min",
+    );
+    assert_eq!(check["reason"], "untested", "{check}");
+}
+
+#[test]
+fn a_failed_run_does_not_advise_more_effort() {
+    let options = "--effort 0.01 --require read.throughput<1/s --require stale_rate<0.0001%";
+    let results = run(&rarely_stale(1_000_000, "lag = '100ms'"), options);
+    assert_eq!(results["thresholds"][1]["status"], "inconclusive");
+    assert!(
+        !results["summary"].to_string().contains("effort"),
+        "{results}"
+    );
 }
