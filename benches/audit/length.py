@@ -177,13 +177,20 @@ class Run:
     cpu_seconds: float
     peak_bytes: float
     is_inconclusive: bool = False
+    is_sampled: bool = False
+    summary: str = ""
+    cases: int = 1
 
 
-def run(arguments, text, *options):
+def run(arguments, scenario, *options):
+    """Runs a scenario, given as text or as a `Path`."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        (folder / "s.toml").write_text(text)
-        command = [arguments.edgelag, "run", "s.toml", "-o", "out", "--format", "json"]
+        file = scenario
+        if isinstance(scenario, str):
+            file = folder / "s.toml"
+            file.write_text(scenario)
+        command = [arguments.edgelag, "run", file, "-o", "out", "--format", "json"]
         with (folder / "stdout").open("w") as stdout, (folder / "stderr").open("w") as stderr:
             process = subprocess.Popen(
                 [*command, "--threads", "1", *options], cwd=folder, stdout=stdout, stderr=stderr
@@ -200,10 +207,13 @@ def run(arguments, text, *options):
             return result
 
         result.is_inconclusive = process.returncode == 3
-        metrics = json.loads((folder / "stdout").read_text())["metrics"]
-        result.metrics = {metric["metric"]: metric for metric in metrics}
+        document = json.loads((folder / "stdout").read_text())
+        result.summary = " ".join(document["summary"])
+        result.metrics = {metric["metric"]: metric for metric in document["metrics"]}
         manifest = json.loads((folder / "out/run.json").read_text())
         result.duration = manifest["cases"][0]["duration_s"]
+        result.cases = len(manifest["cases"])
+        result.is_sampled = "sample" in manifest["cases"][0]
         return result
 
 
@@ -228,12 +238,12 @@ def open_thresholds(short, long):
         high = short.metrics.get(name, {}).get("ci_hi")
         is_valid = limit > 0 and (unit or limit < 1)
         if is_valid and (high is None or high >= limit):
-            thresholds.append(f"{name} < {limit:.9f}{unit}")
+            thresholds.append(f"{name} < {limit:.15f}{unit}")
     return thresholds
 
 
 def budget_findings(result):
-    if result.cpu_seconds <= MAX_CPU_SECONDS and result.peak_bytes <= MAX_BYTES:
+    if result.cpu_seconds <= result.cases * MAX_CPU_SECONDS and result.peak_bytes <= MAX_BYTES:
         return []
     cost = f"{result.cpu_seconds:.0f} CPU seconds, {result.peak_bytes / 1e6:.0f} MB"
     return [("over budget", cost)]
@@ -248,7 +258,11 @@ def examine(arguments, number):
     if short.error:
         return [*findings, ("no result", short.error)]
 
-    long = run(arguments, text, "--duration", f"{8 * short.duration:.0f}s", "--trials", "4")
+    options = ["--duration", f"{8 * short.duration:.0f}s", "--trials", "4"]
+    if short.is_sampled:
+        # An explicit duration could turn sampling off, which `sampled_vs_full.py` already covers.
+        options += ["--set", "sample=800000"]
+    long = run(arguments, text, *options)
     if long.error:
         return [*findings, ("not compared", long.error)]
 

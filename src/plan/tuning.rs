@@ -6,7 +6,7 @@ use edgelag_base::Duration;
 
 // Budget
 //
-// `benches/audit/length.py` and `benches/presets.py` measure the CPU time that these lead to.
+// `benches/audit/length.py` and `benches/audit/budget.py` measure the CPU time that these lead to.
 
 /// The events that a case may take at `effort = 1`: about 20 CPU seconds.
 pub(crate) const BUDGET: f64 = 1.5e8;

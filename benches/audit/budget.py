@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Checks that presets and shipped scenarios keep to their budget, and prints Markdown tables.
+
+    cargo build --release
+    benches/audit/budget.py
+    benches/audit/budget.py workers-kv quickstart
+
+Each preset runs its starter file at three workloads. Each cell has the CPU seconds per case on one
+thread. Defects are bold: a refusal, over twice the budget or 1 GB, and an inconclusive result. For
+presets, that includes thresholds at twice the reported values, as in length.py.
+"""
+
+import argparse
+import os
+import subprocess
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from audit import ROOT, TARGET
+from length import budget_findings, open_thresholds, run
+
+WORKLOADS = {
+    "3 writes/day": {"reads": "500/s", "writes": "3/day"},
+    "5,000 reads/s": {"reads": "5000/s", "writes": "5/s"},
+    "200,000 reads/s": {"reads": "200000/s", "writes": "200/s"},
+}
+REMARKS = {
+    "can't keep up": "overloaded",
+    "does not allow": "over a limit",
+    "a sample can't reproduce": "**no queue model**",
+}
+
+
+def describe(result):
+    if result.error:
+        return f"**{result.error}**"
+
+    parts = [f"**{cost}**" for _, cost in budget_findings(result)]
+    parts = parts or [f"{result.cpu_seconds / result.cases:.1f}"]
+    parts += [remark for words, remark in REMARKS.items() if words in result.summary]
+    if result.is_inconclusive:
+        parts.append("**inconclusive**")
+    return ", ".join(parts)
+
+
+def preset_row(arguments, preset):
+    with tempfile.TemporaryDirectory() as folder:
+        command = [arguments.edgelag, "new", "my.toml", "--on", preset.stem]
+        subprocess.run(command, cwd=folder, check=True, capture_output=True)
+        text = Path(folder, "my.toml").read_text()
+
+    cells = []
+    for rates in WORKLOADS.values():
+        options = [f"--set=client.users.{key}={rate}" for key, rate in rates.items()]
+        result = run(arguments, text, *options)
+        if thresholds := open_thresholds(result, result):
+            options += [f"--require={threshold}" for threshold in thresholds]
+            result = run(arguments, text, *options)
+        cells.append(describe(result))
+    return cells
+
+
+def scenario_row(arguments, scenario):
+    result = run(arguments, scenario)
+    return [str(result.cases), describe(result)]
+
+
+def print_table(arguments, folder, columns, row):
+    files = sorted((ROOT / folder).glob("*.toml"), key=lambda file: file.stem)
+    files = [file for file in files if not arguments.names or file.stem in arguments.names]
+
+    print(f"\n| {' | '.join(columns)} |\n{'|---' * len(columns)}|")
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        rows = pool.map(lambda file: row(arguments, file), files)
+        for file, cells in zip(files, rows, strict=True):
+            print(f"| `{file.stem}` | {' | '.join(cells)} |", flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--edgelag", type=os.path.abspath, default=TARGET / "release/edgelag")
+    parser.add_argument("--timeout", type=int, default=300, help="CPU seconds per run")
+    parser.add_argument("names", nargs="*", help="presets or scenarios; default: all")
+    arguments = parser.parse_args()
+
+    print_table(arguments, "scenarios", ["scenario", "cases", "CPU s per case"], scenario_row)
+    print_table(arguments, "src/scenario/presets", ["preset", *WORKLOADS], preset_row)
+
+
+if __name__ == "__main__":
+    main()
