@@ -6,7 +6,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{LocationIx, NamespaceIx, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, Episode, Incident, OpLabel, Population, TimeGrid};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
@@ -402,6 +402,27 @@ impl OutageTimer<'_> {
         fraction * run.seconds()
     }
 
+    /// Returns the bins in which one trial has the outage that the pooled `run` found.
+    ///
+    /// The run ends once fewer than 5% of the trials are down, which cuts off the slowest elections.
+    fn bins_of_outage(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
+        let mut bins = self.grid.bins_in(run.times.clone());
+        let Some(timeout) = self.election_timeout else {
+            return bins;
+        };
+
+        let latest =
+            (run.times.end + Duration::from_nanos_f64(1e9 * timeout)).min(self.episode.calm_until);
+        let is_mostly_down = |bin: usize| {
+            let disrupted = series.disruptions.get(&bin).map_or(0, Disruption::requests);
+            disrupted > series.started.get(bin).unwrap_or(&0) / 2
+        };
+        while self.grid.bin_times(bins.end - 1).end < latest && is_mostly_down(bins.end - 1) {
+            bins.end += 1;
+        }
+        bins
+    }
+
     fn add_down_run(
         &self,
         outage: &mut TimedOutage,
@@ -412,10 +433,9 @@ impl OutageTimer<'_> {
         /// A trial with this many simulated errors can be timed on its own.
         const ENOUGH_ERRORS: f64 = 10.0;
 
-        let bins = self.grid.bins_in(run.times.clone());
         let by_trial: Vec<Disruption> = trials
             .iter()
-            .filter_map(|series| series.disruption_in(bins.clone()))
+            .filter_map(|series| series.disruption_in(self.bins_of_outage(series, run)))
             .collect();
         let Some(pooled) = by_trial.iter().copied().reduce(Disruption::and) else {
             return;

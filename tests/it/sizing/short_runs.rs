@@ -383,3 +383,12 @@ fn a_failed_run_does_not_advise_more_effort() {
         "{results}"
     );
 }
+
+/// Only 1% of the elections take over 19 s, which is less than the error rate that counts as down.
+#[test]
+#[ignore = "slow"]
+fn more_trials_do_not_hide_the_slowest_election() {
+    let options = "--trials 600 --set users.reads=10/s --set users.writes=10/s";
+    let check = first_threshold(&scenario("longest-outage-is-only-observed"), options);
+    assert!(check["value"].as_f64().unwrap() > 19.0, "{check}");
+}
