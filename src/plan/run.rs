@@ -10,6 +10,7 @@ use crate::sizing::{has_timeline, is_sampled_early};
 use crate::tuning::{
     BUDGET, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_UNDERESTIMATE,
     MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
+    STALL_BUDGETS,
 };
 use crate::work::{counted_work, estimate_events};
 
@@ -69,7 +70,7 @@ impl RunPlan {
         }
 
         let events = estimate_events(case, sample.as_deref());
-        let affordable = BUDGET / events;
+        let affordable = budget(case) / events;
         let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS) as u32;
 
         let effort = f64::from(first) * events / (max_overdraft(case) * BUDGET);
@@ -154,7 +155,18 @@ fn has_scarce_writes(case: &Case) -> bool {
 
 /// Returns how many trials fit into the default budget, if each one handles this many events.
 pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
-    BUDGET / counted_work(case, events_per_trial)
+    budget(case) / counted_work(case, events_per_trial)
+}
+
+fn budget(case: &Case) -> f64 {
+    let has_stalls = case
+        .limited_stations()
+        .any(|(station, _)| case.stations[station].stall().is_some());
+    if has_stalls {
+        STALL_BUDGETS * BUDGET
+    } else {
+        BUDGET
+    }
 }
 
 /// Returns the predicted cost of the first round, in budgets, above which a case is refused.

@@ -272,8 +272,9 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let Delays {
         clock_skew,
         pin,
-        mut expiry,
         random_fault,
+        // Values expire where they are written.
+        expiry: _,
         // `cache_settling_time` and `store_settling_time` cover these.
         replication: _,
         change_stream: _,
@@ -288,9 +289,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         clock_drift: _,
     } = Delays::planned(case, index);
 
-    if let Some(first) = case.streams_into(index).last() {
-        expiry = Delays::planned(case, first.source).expiry;
-    }
+    let mut expiry = Delays::planned(case, case.ultimate_source(index)).expiry;
     // When a miss comes depends on the value before it.
     if case
         .writers(index)

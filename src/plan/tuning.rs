@@ -11,6 +11,10 @@ use edgelag_base::Duration;
 /// The events that a case may take at `effort = 1`: about 20 CPU seconds.
 pub(crate) const BUDGET: f64 = 1.5e8;
 
+/// The factor on the budget if rare stalls dominate a queue. Each stall is one observation, and a
+/// tail percentile needs about twenty.
+pub(crate) const STALL_BUDGETS: f64 = 1.5;
+
 /// The part of the budget that the first round takes, so that easy questions finish soon.
 pub(crate) const FIRST_SHARE: f64 = 1.0 / 32.0;
 
@@ -134,7 +138,7 @@ pub(crate) const SHARE_OF_A_HOT_KEY: f64 = 1.0 / 200.0;
 
 /// If there are few keys, their thinned reads take this share together. It must be well below the
 /// half that a schedule may take, or none with thinned reads would be affordable.
-pub(crate) const SHARE_OF_ALL_KEYS: f64 = 0.25;
+pub(crate) const SHARE_OF_ALL_KEYS: f64 = 0.2;
 
 /// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
 /// simulated anyway.

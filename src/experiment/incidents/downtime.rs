@@ -413,11 +413,13 @@ impl OutageTimer<'_> {
 
         let latest =
             (run.times.end + Duration::from_nanos_f64(1e9 * timeout)).min(self.episode.calm_until);
-        let is_mostly_down = |bin: usize| {
+        // With sparse traffic, an empty bin doesn't mean that the outage is over.
+        let may_be_down = |bin: usize| {
             let disrupted = series.disruptions.get(&bin).map_or(0, Disruption::requests);
-            disrupted > series.started.get(bin).unwrap_or(&0) / 2
+            let started = series.started.get(bin).copied().unwrap_or(0);
+            started == 0 || disrupted > started / 2
         };
-        while self.grid.bin_times(bins.end - 1).end < latest && is_mostly_down(bins.end - 1) {
+        while self.grid.bin_times(bins.end - 1).end < latest && may_be_down(bins.end - 1) {
             bins.end += 1;
         }
         bins

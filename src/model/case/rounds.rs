@@ -45,7 +45,7 @@ impl Rounds {
 
     /// Lets the first round end after as few as `trials`, if those use up the budget.
     ///
-    /// That decision looks only at their cost, not at their results, so it widens no interval.
+    /// That decision looks only at their cost, not at their results, so it is no interim analysis.
     #[must_use]
     pub fn with_pilot(self, trials: u32) -> Rounds {
         Rounds {

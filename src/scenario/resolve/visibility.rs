@@ -79,8 +79,9 @@ impl VisibilityContext<'_> {
             }
         });
         let followed_share = if self.can_follow_writes() {
-            spec.writes
-                .unwrap_or_else(|| self.affordable_share(FOLLOWED_PER_OPERATION, readers.len()))
+            spec.writes.unwrap_or_else(|| {
+                self.affordable_share(FOLLOWED_PER_OPERATION, readers.len() * self.tracking_cost())
+            })
         } else {
             Probability::ZERO
         };
@@ -120,6 +121,26 @@ impl VisibilityContext<'_> {
             }
         }
         locations.into_iter().collect()
+    }
+
+    /// Returns how many ordinary observations it costs to track one write at one location.
+    ///
+    /// Each refill of the first tier triggers a check. With a 20-second TTL in front of a 9-hour one,
+    /// that adds up to 1,600 checks per write.
+    fn tracking_cost(&self) -> usize {
+        const ORDINARY_REFILLS: f64 = 50.0;
+        const MAX_COST: f64 = 20.0;
+
+        let Some(shortest) = self
+            .tiers
+            .iter()
+            .map(|tier| tier.lifetimes().mean_until_renewal())
+            .min()
+        else {
+            return 1;
+        };
+        let refills = self.stale_lifetime().as_nanos() / shortest.as_nanos().max(1);
+        (refills as f64 / ORDINARY_REFILLS).clamp(1.0, MAX_COST) as usize
     }
 
     /// How long an overwritten value is usually still served from caches.

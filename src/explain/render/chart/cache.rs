@@ -144,11 +144,10 @@ impl Cache {
 
     /// When the entry ceased to be valid, and why.
     fn end(&self, context: &ReadContext) -> (Time, Ending) {
-        let early = context
-            .facts
-            .steps
+        let steps = &context.facts.steps;
+        let early = steps[steps.partition_point(|step| step.at <= self.stored)..]
             .iter()
-            .filter(|step| self.stored < step.at && step.at < self.expires)
+            .take_while(|step| step.at < self.expires)
             .find_map(|step| Some((step.at, self.ending_by(&step.what)?)));
         early.unwrap_or((self.expires, Ending::Expiry))
     }
