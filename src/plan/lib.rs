@@ -13,6 +13,7 @@
 pub mod offered_load;
 mod run;
 mod sampling;
+pub mod situations;
 mod sizing;
 mod start;
 mod tuning;

@@ -6,7 +6,7 @@ pub(crate) mod flows;
 pub(crate) mod overload;
 pub(crate) mod percentiles;
 pub(crate) mod samples;
-mod situations;
+
 pub(crate) mod traces;
 pub(crate) mod workload;
 

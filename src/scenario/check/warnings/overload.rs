@@ -6,8 +6,8 @@ use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{ServerRole, StationOwner};
 use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
+use edgelag_plan::situations::{Situation, situations};
 
-use super::situations::{Situation, situations};
 use super::{Warning, key_in};
 
 /// Warns of servers and links with an offered load of 1 or more at any time.

@@ -19,17 +19,17 @@ const TIMES_OF_DAY: u32 = 24;
 const DAY: Duration = Duration::from_nanos(24 * 3600 * 1_000_000_000);
 
 /// A time at which the load may be higher than on average.
-pub(super) struct Situation {
+pub struct Situation {
     /// When it occurs, as the end of a sentence: "during the peak `sale`".
-    pub(super) when: String,
+    pub when: String,
     /// The case with the mean rates and the routes of that time.
-    pub(super) case: Case,
+    pub case: Case,
     /// The locations that are down, and so have no load.
-    pub(super) down: Vec<LocationIx>,
+    pub down: Vec<LocationIx>,
 }
 
 /// The situations of a case, one by one, because each holds a copy of the case.
-pub(super) fn situations(case: &Case) -> impl Iterator<Item = Situation> {
+pub fn situations(case: &Case) -> impl Iterator<Item = Situation> {
     let busy_times = busy_times(case);
 
     let faults = case
