@@ -127,7 +127,7 @@ def servers(s):
     service = s.between(0.0005, 0.02)
     count = math.ceil((s.reads + 3 * s.writes) * service / s.between(0.4, 0.9))
     s.store(f"service.exponential.mean = '{service:.6f}s'")
-    s.store(f"servers = {count}")
+    s.store(f"concurrency = {count}")
 
 
 def flow(s):

@@ -227,7 +227,7 @@ class Queue:
 [namespace.kv]
 keys = 10_000
 replicas = ["IAD"]
-servers = {self.servers}
+concurrency = {self.servers}
 service.exponential.mean = "{time(self.service)}"
 
 [client.users]

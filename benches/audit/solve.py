@@ -72,9 +72,9 @@ def servers(rng):
 
     start = max(1, round(guess(rng, truth)))
     scenario = queue.question_at(utilization).scenario
-    scenario = scenario.replace(f"servers = {truth}", f"servers = {start}")
+    scenario = scenario.replace(f"concurrency = {truth}", f"concurrency = {start}")
     threshold = f"read.p99 < {time(math.sqrt(enough * too_few))}"
-    return Question(scenario, threshold, ("--minimize", "servers"), truth)
+    return Question(scenario, threshold, ("--minimize", "concurrency"), truth)
 
 
 def traffic(rng):

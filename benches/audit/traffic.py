@@ -129,7 +129,7 @@ class Draft:
     def servers(self, utilizations=(0.4, 0.6, 0.75, 0.85)):
         lognormal = {"lognormal": {"median": SERVICE, "sigma": 0.6}}
         service = self.pick([{"exponential.mean": SERVICE}, {"constant": SERVICE}, lognormal])
-        self.add({"at": "replicas", "servers": self.pick([1, 2, 4, 16])}, "site.store.")
+        self.add({"at": "replicas", "concurrency": self.pick([1, 2, 4, 16])}, "site.store.")
         self.add({"read": service, "write": service}, "site.store.service.")
         self.utilization = self.pick(utilizations)
 

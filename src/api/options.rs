@@ -80,7 +80,7 @@ impl<'a> Options<'a> {
     }
 
     /// Chooses the passing case with the lowest value of a metric, such as `cost`, or
-    /// [solves](crate::Results::solved) for a setting, such as `servers`. Replaces any other
+    /// [solves](crate::Results::solved) for a setting, such as `concurrency`. Replaces any other
     /// objective.
     #[must_use]
     pub fn minimize(mut self, metric: impl Into<String>) -> Self {

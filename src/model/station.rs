@@ -196,7 +196,7 @@ pub struct StationSpec {
     /// Whose work it does.
     pub owner: StationOwner,
     /// Number of requests served in parallel, at least 1; `None` if unlimited, so that none waits.
-    pub servers: Option<u32>,
+    pub concurrency: Option<u32>,
     /// How long a server is busy with a request.
     pub service: ServiceTimes,
     /// The mean service times in seconds, in the order of [`ServiceKind::ALL`].
@@ -257,7 +257,9 @@ impl StationSpec {
     pub fn stall(&self) -> Option<Stall> {
         const FEW_SERVERS: u32 = 4;
 
-        let is_small = self.servers.is_some_and(|servers| servers <= FEW_SERVERS);
+        let is_small = self
+            .concurrency
+            .is_some_and(|servers| servers <= FEW_SERVERS);
         let moment = if is_small { 2 } else { 1 };
         ServiceKind::ALL
             .into_iter()

@@ -80,7 +80,7 @@ impl fmt::Display for Excess {
             Excess::Waiting { at, most, station } => write!(
                 f,
                 " at {} s of simulated time: more than {most} requests waited for servers, most of \
-                 them at {station}, whose load exceeds its capacity\n  = help: add `servers`, \
+                 them at {station}, whose load exceeds its capacity\n  = help: add `concurrency`, \
                  limit the `queue`, or raise the limit: [limits] waiting = …",
                 whole_seconds(*at)
             ),

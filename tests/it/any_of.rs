@@ -13,7 +13,7 @@ network.rtt.between = { a = { b = "10ms", c = "50ms" }, b.c = "40ms" }
 keys = 100
 replicas = ["c", "b", "a"]
 replication.primary-backup.primary = "a"
-servers = 10
+concurrency = 10
 service = "10ms"
 [client.users]
 at = { a = 3, b = 2, c = 1 }
@@ -45,7 +45,7 @@ fn a_threshold_must_hold_for_each_location() {
 
 #[test]
 fn a_search_plans_for_the_worst_location() {
-    let command = "run s.toml --require utilization<70% --minimize servers --format json";
+    let command = "run s.toml --require utilization<70% --minimize concurrency --format json";
     let results = folder().edgelag(command).run().exits(0).json();
     assert_eq!(results["solved"][0]["value"], 8.0);
 }
@@ -53,7 +53,7 @@ fn a_search_plans_for_the_worst_location() {
 /// No threshold asks about the writes, which fail with only one of the three losses.
 #[test]
 fn the_summary_has_the_worst_value_of_each_metric() {
-    for options in ["", "--require read.p99<1s", "--vary servers=10,20"] {
+    for options in ["", "--require read.p99<1s", "--vary concurrency=10,20"] {
         let ran = folder().edgelag(&format!("run s.toml {options}")).run();
         assert!(
             ran.sentences().contains("Write errors: 100%"),
@@ -66,7 +66,7 @@ fn the_summary_has_the_worst_value_of_each_metric() {
 #[test]
 fn an_objective_chooses_only_among_cases_that_survive_each_loss() {
     let command =
-        "run s.toml --vary servers=6,10,20 --require utilization<70% --maximize utilization";
+        "run s.toml --vary concurrency=6,10,20 --require utilization<70% --maximize utilization";
     let ran = folder()
         .edgelag(&format!("{command} --format json"))
         .run()
@@ -75,14 +75,14 @@ fn an_objective_chooses_only_among_cases_that_survive_each_loss() {
         ran.json()["chosen"][0]
             .as_str()
             .unwrap()
-            .starts_with("servers=10 ")
+            .starts_with("concurrency=10 ")
     );
 }
 
 /// The values of a row come from different losses, so nothing may blame one of them.
 #[test]
 fn the_summary_names_all_locations_or_none() {
-    let variants = "[variant.small]\n[variant.large]\nservers = 20\n";
+    let variants = "[variant.small]\n[variant.large]\nconcurrency = 20\n";
     let folder = Folder::empty().file("s.toml", format!("{REGIONS}{variants}"));
     let text = folder.edgelag("run s.toml").run().sentences();
     assert!(!text.contains("lost="), "{text}");

@@ -102,7 +102,7 @@ fn filling_the_caches_leaves_no_backlog() {
     let folder = Folder::empty().file(
         "s.toml",
         "client.users = { at = 'IAD', reads = '400/s' }\n\
-         namespace.kv = { keys = 2000, replicas = ['FRA'], servers = 1, service = '11ms', \
+         namespace.kv = { keys = 2000, replicas = ['FRA'], concurrency = 1, service = '11ms', \
          cache.edge = { ttl = '20s', coalesce = false } }",
     );
     folder
@@ -117,7 +117,7 @@ fn filling_the_caches_leaves_no_backlog() {
 fn overload_is_told_from_a_backlog_that_ends() {
     let store = "namespace.kv = { keys = 10, replicas = ['FRA'] }\n\
                  client.users = { at = 'IAD', reads = '320/s' }\nsite.origin.at = 'FRA'";
-    let servers = "site.origin.servers = 4\nsite.origin.service = '10ms'";
+    let servers = "site.origin.concurrency = 4\nsite.origin.service = '10ms'";
     let peak = format!("{servers}\npeak.sale = {{ factor = 3, for = '20s' }}");
     let long_queue = format!("{servers}\nsite.origin.queue = 2000");
 
@@ -184,7 +184,7 @@ fn an_overloaded_case_is_a_failed_row() {
     let folder = Folder::empty().file(
         "s.toml",
         "limits.waiting = 5000\n\
-         namespace.kv = { keys = 10, replicas = ['IAD'], servers = 1, service = '10ms' }\n\
+         namespace.kv = { keys = 10, replicas = ['IAD'], concurrency = 1, service = '10ms' }\n\
          client.users = { at = 'IAD', reads = '50/s' }",
     );
     let command = "run s.toml -o out --vary reads=50/s,110/s,900/s --require read.p99<1h \
@@ -239,7 +239,7 @@ fn closed_loops_reach_their_steady_throughput() {
             keys = 100
             replicas = ['a', 'b', 'c']
             replication.consensus.reads = 'local'
-            servers = 8
+            concurrency = 8
             service = '10ms'",
             0.97 * throughput,
             1.03 * throughput

@@ -26,7 +26,7 @@ network.rtt.constant = "0s"
 [namespace.kv]
 keys = 100
 replicas = ["IAD"]
-servers = 20
+concurrency = 20
 service = "10ms"
 [client.users]
 at = "IAD"
@@ -66,8 +66,8 @@ fn the_longest_ttl_agrees_with_the_closed_form() {
 
 #[test]
 fn the_fewest_servers_are_exact() {
-    let ran = run(QUEUE, "--minimize servers").exits(0);
-    let expected = "Fewest servers that pass: 9 8 fails: utilization in Washington 75%";
+    let ran = run(QUEUE, "--minimize concurrency").exits(0);
+    let expected = "Lowest concurrency that passes: 9 8 fails: utilization in Washington 75%";
     assert!(summary(&ran).starts_with(expected), "{}", ran.stdout());
 }
 
@@ -75,7 +75,10 @@ fn the_fewest_servers_are_exact() {
 #[test]
 #[ignore = "slow"]
 fn each_case_of_a_sweep_is_solved() {
-    let found = solved(QUEUE, "--maximize traffic --vary servers=5,20 --effort 0.1");
+    let found = solved(
+        QUEUE,
+        "--maximize traffic --vary concurrency=5,20 --effort 0.1",
+    );
     for (found, servers) in found.into_iter().zip([5.0, 20.0]) {
         let share = found * 600.0 / (70.0 * servers);
         assert!((0.95..=1.005).contains(&share), "{servers}: {found}");
@@ -88,7 +91,7 @@ fn each_variant_is_solved() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
     let found = solved(
         &format!("{QUEUE}{variants}"),
-        "--minimize servers --trials 4",
+        "--minimize concurrency --trials 4",
     );
     assert_eq!(found, [18.0, 9.0]);
 }
@@ -134,15 +137,15 @@ fn the_limits_of_a_preset_hold() {
 
 #[test]
 fn a_search_says_if_nothing_passes_or_everything_does() {
-    let options = "--minimize servers --trials 4 --require";
+    let options = "--minimize concurrency --trials 4 --require";
     let ran = run(QUEUE, &format!("{options} read.p50<5ms")).exits(1);
     assert!(
-        summary(&ran).starts_with("FAIL: no tested value of servers"),
+        summary(&ran).starts_with("FAIL: no tested value of concurrency"),
         "{}",
         ran.stdout()
     );
 
-    let ran = run(QUEUE, "--maximize servers --trials 4").exits(0);
+    let ran = run(QUEUE, "--maximize concurrency --trials 4").exits(0);
     assert!(
         summary(&ran).starts_with("No limit found"),
         "{}",
@@ -155,7 +158,10 @@ fn a_search_says_if_nothing_passes_or_everything_does() {
 #[ignore = "slow"]
 fn a_count_or_a_time_needs_no_first_guess() {
     assert_eq!(
-        solved(&QUEUE.replace("servers = 20", ""), "--minimize servers"),
+        solved(
+            &QUEUE.replace("concurrency = 20", ""),
+            "--minimize concurrency"
+        ),
         [9.0]
     );
 
@@ -173,12 +179,12 @@ fn questions_that_cannot_be_searched_are_refused() {
     let folder = Folder::empty().file("s.toml", QUEUE);
     let mut messages = Transcript::default();
     for options in [
-        "--minimize servers --set require=[]",
-        "--minimize servers --vary servers=4,8",
+        "--minimize concurrency --set require=[]",
+        "--minimize concurrency --vary concurrency=4,8",
         "--minimize timeout",
         "--minimize replicas",
         "--minimize seed",
-        "--minimize servers --trials 4 --shard 1/2",
+        "--minimize concurrency --trials 4 --shard 1/2",
     ] {
         let ran = folder.edgelag(&format!("run s.toml {options}")).run();
         ran.exits(2).add_stderr_to(&mut messages, options);
@@ -190,7 +196,7 @@ fn questions_that_cannot_be_searched_are_refused() {
 
 #[test]
 fn the_library_finds_the_same_value() {
-    let options = Options::new().minimize("servers").trials(4);
+    let options = Options::new().minimize("concurrency").trials(4);
     let results = edgelag::run(QUEUE, &options).unwrap();
 
     let solved = &results.solved()[0];
@@ -239,7 +245,7 @@ fn the_placement_among_all_regions_of_a_provider_is_found() {
     }
 }
 
-/// Without `servers`, no traffic level has a utilization.
+/// Without `concurrency`, no traffic level has a utilization.
 #[test]
 fn a_search_that_cannot_pass_is_rejected_before_it_runs() {
     let error = run(TTL, "--require utilization<80% --maximize traffic")

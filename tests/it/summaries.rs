@@ -262,7 +262,7 @@ fn the_numbers_of_servers_that_suffice_are_named() {
         replication.single = {}
         [site.store]
         at = 'IAD'
-        servers = 1
+        concurrency = 1
         service.read = '1ms'
         [client.users]
         namespace = 'kv'
@@ -270,10 +270,10 @@ fn the_numbers_of_servers_that_suffice_are_named() {
         reads = '200000/s'
         writes = '0/s'"};
 
-    let options = "--vary servers=210,240,300 --require utilization<90%";
+    let options = "--vary concurrency=210,240,300 --require utilization<90%";
     assert_eq!(
         summary_of(scenario, options, 3).lines[0],
-        "INCONCLUSIVE: 2 of 3 cases pass: servers 240 and servers 300"
+        "INCONCLUSIVE: 2 of 3 cases pass: concurrency 240 and concurrency 300"
     );
 }
 
@@ -352,7 +352,7 @@ fn a_command_without_a_summary_warns_of_what_the_summary_would_say() {
         formatdoc! {"
             {SMALL}[site.slow]
             at = 'IAD'
-            servers = 1
+            concurrency = 1
             service.write = '1s'"},
     );
     let warnings = |command: &str| -> Vec<String> {
@@ -528,7 +528,7 @@ fn bursts_from_a_lag_are_an_assumption_and_no_peak() {
         keys = 100_000
         replicas = ['FRA', 'AMS']
         replication.primary-backup = { fan_out = 'log', lag.uniform = { min = '10ms', max = '100ms' } }
-        servers = 4
+        concurrency = 4
         service = '0.4ms'"};
 
     for (options, has_bursts) in [

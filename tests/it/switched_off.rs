@@ -46,7 +46,7 @@ const TABLES: &str = r#"
     for = "5s"
     [site.store]
     at = "IAD"
-    servers = 5
+    concurrency = 5
     service.read.constant = "1ms"
     "#;
 

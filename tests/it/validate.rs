@@ -29,7 +29,7 @@ replicas = ["FRA"]
 replication.single = {}
 [site.store]
 at = "FRA"
-servers = 1000
+concurrency = 1000
 service.read.exponential.mean = "10ms"
 [client.users]
 at = "edges"

@@ -12,7 +12,7 @@ replicas = ["IAD"]
 replication.single = {}
 [site.origin]
 at = "IAD"
-servers = 1
+concurrency = 1
 service.read = "5ms"
 queue = 100
 [client.base]

@@ -98,7 +98,7 @@ fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &Cas
         let station = &metrics.case().stations[station];
 
         // Without a queue, a stall delays only its own request, which no percentile notices.
-        let is_affected = match station.servers {
+        let is_affected = match station.concurrency {
             Some(_) => depends_on_queue,
             None => is_time && metric.stat == Stat::Mean,
         };

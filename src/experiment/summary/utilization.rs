@@ -75,7 +75,7 @@ impl<'a> LoadSeries<'a> {
         bins: &'a [usize],
     ) -> LoadSeries<'a> {
         let tallies = trials.station_tallies(station);
-        let servers = f64::from(trials.case.stations[station].servers.unwrap_or(1));
+        let servers = f64::from(trials.case.stations[station].concurrency.unwrap_or(1));
         let count = tallies.len() as f64;
 
         let mut sum = Load::default();

@@ -122,7 +122,7 @@ impl CommonQueue {
             format!("The store was {load} while you measured, so the simulation does not fit."),
             format!("Requests waited there for {wait} on average."),
             "Measure with less traffic, or give the scenario that traffic and the real number of \
-             `servers`."
+             `concurrency`."
                 .to_owned(),
         ]
     }

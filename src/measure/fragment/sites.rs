@@ -85,7 +85,9 @@ fn begin_site(location: Option<&str>, writer: &mut Writer) {
         "at = {}",
         toml_string(location.unwrap_or("replicas"))
     ));
-    writer.line("servers = 1_000    # so requests do not wait; set the real number to see queues");
+    writer.line(
+        "concurrency = 1_000    # so requests do not wait; set the real number to see queues",
+    );
     if let Some(location) = location {
         writer.uses_location(location);
     }

@@ -64,7 +64,7 @@ impl TierSpec {
             // These decide how long a request takes.
             coalesce: _,
             service: _,
-            servers: _,
+            concurrency: _,
             queue: _,
             // These decide which caches get an entry, not how long it lives.
             sub_caches: _,

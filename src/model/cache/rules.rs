@@ -70,7 +70,7 @@ impl Rules {
             sub_caches: _,
             capacity: _,
             service: _,
-            servers: _,
+            concurrency: _,
             queue: _,
         } = *spec;
 

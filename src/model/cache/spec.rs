@@ -73,9 +73,9 @@ pub struct TierSpec {
     pub service: Option<Spanned<ServiceSpec<CacheService>>>,
     /// Edge and upper caches only: number of requests that each location serves at the same time,
     /// 1 to 1,000,000. Requires `service`. Unlimited by default, so that nothing queues.
-    pub servers: Option<Spanned<u32>>,
+    pub concurrency: Option<Spanned<u32>>,
     /// Edge and upper caches only: maximum number of requests that wait for a server at each
-    /// location. Further requests are rejected. Requires `servers`. Unlimited by default.
+    /// location. Further requests are rejected. Requires `concurrency`. Unlimited by default.
     pub queue: Option<Spanned<u32>>,
     /// Local and edge caches only: probability that a write stores its value in the cache it passes
     /// through; default 0.

@@ -212,7 +212,7 @@ impl Case {
         // A catch-up waits for idle servers, which can take any time.
         let has_spare_servers = namespace.placement.at.iter().all(|&at| {
             let station = namespace.station(ServerRole::Replicas, ServiceKind::ReplicaWrite, at);
-            station.is_none_or(|station| self.stations[station].servers.is_none())
+            station.is_none_or(|station| self.stations[station].concurrency.is_none())
         });
         let recovers =
             self.reads_latest(namespace) || (policy.resends_missed() && has_spare_servers);

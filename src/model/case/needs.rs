@@ -515,7 +515,7 @@ impl Needs {
             sub_caches: _,
             // They have been resolved to `Case::stations`.
             service: _,
-            servers: _,
+            concurrency: _,
             queue: _,
             // It has been resolved to `UpperTier::at`.
             at: _,

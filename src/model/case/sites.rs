@@ -167,7 +167,7 @@ impl Case {
     pub fn limited_stations(&self) -> impl Iterator<Item = (StationIx, u32)> {
         let stations = self.stations.iter().enumerate();
         stations.filter_map(|(position, station)| {
-            Some((StationIx::from_position(position), station.servers?))
+            Some((StationIx::from_position(position), station.concurrency?))
         })
     }
 
@@ -197,7 +197,7 @@ impl Case {
         let mut found = Vec::new();
         for kind in role.kinds() {
             if let Some(station) = namespace.station(role, kind, at)
-                && let Some(servers) = self.stations[station].servers
+                && let Some(servers) = self.stations[station].concurrency
             {
                 found.push((station, servers));
             }

@@ -37,7 +37,7 @@ pub struct PriceSpec {
     pub(crate) transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
     pub(crate) storage: Option<VolumePrice>,
-    /// Monthly price of each of a replica's `servers`. A replica without service times is billed as
+    /// Monthly price of each of a replica's `concurrency`. A replica without service times is billed as
     /// one server.
     pub server_per_month: Option<Money>,
     /// Fixed price per month, independent of use.

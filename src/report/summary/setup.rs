@@ -294,7 +294,7 @@ fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
             StationOwner::Namespace(_, ServerRole::Edge) => "edge cache",
             StationOwner::Namespace(_, ServerRole::Upper) => "upper cache",
         };
-        counts.entry(owner).or_default().extend(station.servers);
+        counts.entry(owner).or_default().extend(station.concurrency);
     }
 
     let phrase = |(owner, counts): (&str, Vec<u32>)| {

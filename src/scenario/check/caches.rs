@@ -131,14 +131,14 @@ fn check_local_tier(rules: &TierSpec, errors: &mut Vec<Diagnostic>) {
 
     let server_keys = [
         rules.service.as_ref().map(Spanned::span),
-        rules.servers.as_ref().map(Spanned::span),
+        rules.concurrency.as_ref().map(Spanned::span),
         rules.queue.as_ref().map(Spanned::span),
     ];
     if let Some(span) = server_keys.into_iter().flatten().next() {
         errors.push(Diagnostic::new_with_help(
             "local caches have no servers: they run inside the application",
             span,
-            "remove `service`, `servers` and `queue`, or set them in cache.edge",
+            "remove `service`, `concurrency` and `queue`, or set them in cache.edge",
         ));
     }
 }

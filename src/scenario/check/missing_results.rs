@@ -217,7 +217,7 @@ fn why_no_site_rows(case: &Case, rows: &MetricSelector) -> Option<String> {
             )
         }
         MetricName::QueueRejections => (stations.any(|it| it.queue.is_some()), "`queue`"),
-        _ => (stations.any(|it| it.servers.is_some()), "`servers`"),
+        _ => (stations.any(|it| it.concurrency.is_some()), "`concurrency`"),
     };
     if is_present {
         return None;

@@ -142,13 +142,13 @@ impl Topic {
     pub(super) fn for_other(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,
-            ["namespace", _, "servers" | "service" | "queue", ..]
+            ["namespace", _, "concurrency" | "service" | "queue", ..]
             | [
                 "namespace",
                 _,
                 "cache",
                 _,
-                "servers" | "service" | "queue" | "capacity",
+                "concurrency" | "service" | "queue" | "capacity",
                 ..,
             ]
             | ["site", ..] => Topic::Capacity,

@@ -8,7 +8,7 @@ use edgelag_model::station::ServiceSpec;
 
 use crate::check::names::check_table_names;
 use crate::resolve::locations::LocationTable;
-use crate::resolve::stations::{ServerSettings, check_server_count, check_service};
+use crate::resolve::stations::{ServerSettings, check_concurrency, check_service};
 use crate::spec::OptionalValue;
 use crate::spec::sites::SiteSpec;
 use crate::text::Diagnostic;
@@ -42,7 +42,7 @@ impl Sites {
 
         for (name, spec) in specs {
             let settings = ServerSettings {
-                servers: spec.servers.value().copied(),
+                concurrency: spec.concurrency.value().copied(),
                 queue: spec.queue.value().copied(),
                 service: spec
                     .service
@@ -132,7 +132,7 @@ fn resolve_used_locations(
 
 /// Checks the values of a table that do not depend on its locations.
 fn check_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
-    check_server_count(spec.servers.as_ref(), errors);
+    check_concurrency(spec.concurrency.as_ref(), errors);
     if let Some(service) = &spec.service {
         check_service(
             !service.get_ref().times().is_empty(),
@@ -151,7 +151,7 @@ fn check_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnost
         ));
     }
 
-    let is_empty = spec.servers.is_none()
+    let is_empty = spec.concurrency.is_none()
         && spec.service.is_none()
         && spec.queue.is_none()
         && spec.bandwidth.is_none()
@@ -160,7 +160,7 @@ fn check_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnost
         errors.push(Diagnostic::new_with_help(
             "this site sets no properties",
             name.span(),
-            "set `servers`, `service`, `bandwidth` or `capacity`",
+            "set `concurrency`, `service`, `bandwidth` or `capacity`",
         ));
     }
 }

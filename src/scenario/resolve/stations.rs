@@ -1,4 +1,4 @@
-//! Resolves `servers`, `service` and `queue` of namespaces, cache tiers and sites into stations.
+//! Resolves `concurrency`, `service` and `queue` of namespaces, cache tiers and sites into stations.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
@@ -12,13 +12,12 @@ use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, SourceRange};
 
-/// Maximum number of servers of a station.
-const MAX_SERVERS: u32 = 1_000_000;
+const MAX_CONCURRENCY: u32 = 1_000_000;
 
-/// The values of `servers`, `service` and `queue`, as far as they are set.
+/// The values of `concurrency`, `service` and `queue`, as far as they are set.
 #[derive(Clone, Default)]
 pub(super) struct ServerSettings {
-    pub(super) servers: Option<u32>,
+    pub(super) concurrency: Option<u32>,
     pub(super) queue: Option<u32>,
     pub(super) service: ServiceTimes,
 }
@@ -27,7 +26,7 @@ impl ServerSettings {
     /// These settings, with the values of `fallback` for those that are not set.
     pub(super) fn or(&self, fallback: &ServerSettings) -> ServerSettings {
         ServerSettings {
-            servers: self.servers.or(fallback.servers),
+            concurrency: self.concurrency.or(fallback.concurrency),
             queue: self.queue.or(fallback.queue),
             service: self.service.or(&fallback.service),
         }
@@ -35,7 +34,7 @@ impl ServerSettings {
 
     /// Whether a site with these settings has servers of its own, which namespaces share.
     fn is_shared(&self) -> bool {
-        self.servers.is_some() && !self.service.is_empty()
+        self.concurrency.is_some() && !self.service.is_empty()
     }
 
     /// The settings of a namespace's own servers at a location whose sites set `site`.
@@ -59,14 +58,14 @@ impl ServerSettings {
         StationSpec {
             at,
             owner,
-            servers: self.servers,
+            concurrency: self.concurrency,
             service: self.service.clone(),
             mean_service: ServiceKind::ALL.map(|kind| {
                 let mean_nanos = self.service.of(kind)?.clamped_mean(Duration::MAX);
                 Some(mean_nanos / 1e9)
             }),
             // Without a limit on the servers, nothing waits.
-            queue: self.servers.and(self.queue),
+            queue: self.concurrency.and(self.queue),
         }
     }
 }
@@ -74,7 +73,7 @@ impl ServerSettings {
 /// The server keys of a namespace's replicas or of one of its tiers, as written.
 #[derive(Default)]
 struct ServerKeys<'a> {
-    servers: Option<&'a Spanned<u32>>,
+    concurrency: Option<&'a Spanned<u32>>,
     queue: Option<&'a Spanned<u32>>,
     /// Where `service` is set.
     service_span: Option<SourceRange>,
@@ -95,7 +94,7 @@ impl<'a> ServerKeys<'a> {
         };
 
         ServerKeys {
-            servers: tier.servers.as_ref(),
+            concurrency: tier.concurrency.as_ref(),
             queue: tier.queue.as_ref(),
             service_span: tier.service.as_ref().map(Spanned::span),
             service: tier
@@ -109,7 +108,7 @@ impl<'a> ServerKeys<'a> {
 
     fn from_replicas(spec: &'a NamespaceSpec) -> ServerKeys<'a> {
         ServerKeys {
-            servers: spec.servers.as_ref(),
+            concurrency: spec.concurrency.as_ref(),
             queue: spec.queue.as_ref(),
             service_span: spec.service.as_ref().map(Spanned::span),
             service: spec
@@ -126,7 +125,7 @@ impl<'a> ServerKeys<'a> {
 
     fn settings(&self, is_primary: bool) -> ServerSettings {
         ServerSettings {
-            servers: self.servers.map(|servers| *servers.get_ref()),
+            concurrency: self.concurrency.map(|concurrency| *concurrency.get_ref()),
             queue: self.queue.map(|queue| *queue.get_ref()),
             service: if is_primary {
                 self.primary.or(&self.service)
@@ -216,24 +215,24 @@ impl StationBuilder<'_> {
 pub(super) fn check_server_values(spec: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
     for role in ServerRole::ALL {
         let keys = ServerKeys::new(spec, role);
-        check_server_count(keys.servers, errors);
+        check_concurrency(keys.concurrency, errors);
         if let Some(span) = keys.service_span {
             check_service(!keys.primary.or(&keys.service).is_empty(), span, errors);
         }
     }
 }
 
-pub(super) fn check_server_count(servers: Option<&Spanned<u32>>, errors: &mut Vec<Diagnostic>) {
-    if let Some(servers) = servers
-        && !(1..=MAX_SERVERS).contains(servers.get_ref())
+pub(super) fn check_concurrency(concurrency: Option<&Spanned<u32>>, errors: &mut Vec<Diagnostic>) {
+    if let Some(concurrency) = concurrency
+        && !(1..=MAX_CONCURRENCY).contains(concurrency.get_ref())
     {
         errors.push(Diagnostic::new_with_help(
             format!(
-                "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
-                servers.get_ref()
+                "`concurrency` is {}; it must be from 1 to {MAX_CONCURRENCY}",
+                concurrency.get_ref()
             ),
-            servers.span(),
-            "remove it for unlimited servers",
+            concurrency.span(),
+            "remove it for unlimited concurrency",
         ));
     }
 }
@@ -250,7 +249,7 @@ pub(super) fn check_service(has_time: bool, span: SourceRange, errors: &mut Vec<
     }
 }
 
-/// Reports each `servers`, `queue` and `service` that has no effect on the stations of the case.
+/// Reports each `concurrency`, `queue` and `service` that has no effect on the stations of the case.
 pub(super) fn check_stations(
     case: &Case,
     file: &ScenarioFile,
@@ -260,7 +259,7 @@ pub(super) fn check_stations(
     let mut own = vec![[Effect::None; ServerRole::ALL.len()]; case.namespaces.len()];
     let mut of_sites = vec![Effect::None; case.locations.len()];
     for station in &case.stations {
-        let effect = match station.servers {
+        let effect = match station.concurrency {
             Some(_) => Effect::Queues,
             None => Effect::TakesTime,
         };
@@ -278,13 +277,13 @@ pub(super) fn check_stations(
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
             // Keys that fit together are valid even if sites override them everywhere.
-            let written = match (&keys.service_span, keys.servers) {
+            let written = match (&keys.service_span, keys.concurrency) {
                 (Some(_), Some(_)) => Effect::Queues,
                 (Some(_), None) => Effect::TakesTime,
                 (None, _) => Effect::None,
             };
             let effect = written.max(own[index][role as usize]);
-            errors.extend(effect.error(keys.servers, keys.queue));
+            errors.extend(effect.error(keys.concurrency, keys.queue));
         }
     }
 
@@ -300,7 +299,7 @@ pub(super) fn check_stations(
         if unused.is_empty() {
             let effect = locations.iter().map(|&at| of_sites[at]).max();
             let effect = effect.unwrap_or(Effect::None);
-            errors.extend(effect.error(site.servers.as_ref(), site.queue.as_ref()));
+            errors.extend(effect.error(site.concurrency.as_ref(), site.queue.as_ref()));
         }
         errors.extend(unused);
     }
@@ -315,27 +314,27 @@ enum Effect {
 }
 
 impl Effect {
-    /// The error for `servers` or `queue`, if it needs a key that is missing.
+    /// The error for `concurrency` or `queue`, if it needs a key that is missing.
     fn error(
         self,
-        servers: Option<&Spanned<u32>>,
+        concurrency: Option<&Spanned<u32>>,
         queue: Option<&Spanned<u32>>,
     ) -> Option<Diagnostic> {
-        let (key, message, help) = match (self, servers, queue) {
-            (Effect::None, Some(servers), _) => (
-                servers,
-                "`servers` has no effect without `service`",
+        let (key, message, help) = match (self, concurrency, queue) {
+            (Effect::None, Some(concurrency), _) => (
+                concurrency,
+                "`concurrency` has no effect without `service`",
                 "add a service time, such as service = \"4ms\"",
             ),
             (Effect::None, None, Some(queue)) => (
                 queue,
-                "`queue` has no effect without `servers` and `service`",
-                "add both, such as servers = 100 and service = \"4ms\"",
+                "`queue` has no effect without `concurrency` and `service`",
+                "add both, such as concurrency = 100 and service = \"4ms\"",
             ),
             (Effect::TakesTime, None, Some(queue)) => (
                 queue,
-                "`queue` has no effect without `servers`",
-                "add the number of concurrent requests, such as servers = 100",
+                "`queue` has no effect without `concurrency`",
+                "add the number of concurrent requests, such as concurrency = 100",
             ),
             _ => return None,
         };

@@ -78,7 +78,7 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) require: Vec<Spanned<String>>,
     /// The objective. For a metric, such as `"cost"`, edgelag picks the best case that passes all
-    /// thresholds. For a numeric setting, such as `"servers"`, it finds the lowest passing value.
+    /// thresholds. For a numeric setting, such as `"concurrency"`, it finds the lowest passing value.
     #[schemars(extend("x-replaces" = ["maximize"]))]
     pub(crate) minimize: Option<Spanned<String>>,
     /// Like `minimize`, but for the highest value of a metric, such as `"hit_ratio"`, or a setting,

@@ -43,9 +43,9 @@ pub(crate) struct NamespaceSpec {
     pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
     /// Number of concurrent requests per replica (threads or machines), 1 to 1,000,000. Requires
     /// `service`. Unlimited by default, so that nothing queues.
-    pub(crate) servers: Option<Spanned<u32>>,
+    pub(crate) concurrency: Option<Spanned<u32>>,
     /// Maximum number of queued requests at each replica. Further requests are rejected. Requires
-    /// `servers`. Unlimited by default.
+    /// `concurrency`. Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Another namespace that feeds this one through a change stream. This namespace is then
     /// read-only for clients.

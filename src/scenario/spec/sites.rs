@@ -11,7 +11,7 @@ use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable};
 use crate::spec::locations::LocationNames;
 
 /// Settings by location. Each key overrides the same key of the namespaces and of earlier tables at
-/// these locations. Where sites set both `servers` and `service`, all namespaces share those
+/// these locations. Where sites set both `concurrency` and `service`, all namespaces share those
 /// servers.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -20,8 +20,8 @@ pub(crate) struct SiteSpec {
     /// as `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// Number of concurrent requests, 1 to 1,000,000. With `service`, these servers do that work
-    /// for all namespaces. Without it, this overrides `servers` of each replica here.
-    pub(crate) servers: Option<Spanned<u32>>,
+    /// for all namespaces. Without it, this overrides `concurrency` of each replica here.
+    pub(crate) concurrency: Option<Spanned<u32>>,
     /// Service time of all kinds of work, or a table with times for some kinds. Other kinds keep
     /// the times and the servers of their namespace.
     pub(crate) service: Option<Spanned<ServiceSpec<SiteService>>>,

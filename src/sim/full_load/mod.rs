@@ -166,10 +166,10 @@ fn stream_of(trial: &Trial, resource: Resource) -> RngStream {
         Resource::Servers(station) => {
             let StationSpec { at, owner, .. } = trial.case.stations[station];
             match owner {
-                StationOwner::Site => of_location("servers", at),
+                StationOwner::Site => of_location("concurrency", at),
                 StationOwner::Namespace(namespace, role) => trial
                     .stream(&trial.case.namespaces[namespace])
-                    .named("servers")
+                    .named("concurrency")
                     .substream(trial.streams.location(at))
                     .substream(role as u64),
             }

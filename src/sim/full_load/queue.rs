@@ -37,7 +37,7 @@ impl<'a> Queue<'a> {
         demand: &StationDemand,
     ) -> Queue<'a> {
         let station = &case.stations[index];
-        let mut queue = Queue::new(station.servers.unwrap_or(u32::MAX));
+        let mut queue = Queue::new(station.concurrency.unwrap_or(u32::MAX));
 
         let mut work = 0.0;
         let mut variance = 0.0;

@@ -169,7 +169,7 @@ impl<'a> Station<'a> {
 
     /// Counts an arriving request toward the demand, whether or not it's ever served.
     fn count_demand(&mut self, context: &Context, task: Task) {
-        if self.spec.servers.is_some() {
+        if self.spec.concurrency.is_some() {
             let now = context.now();
             let times = now..now + self.service_time(context, task);
             self.tally
@@ -215,7 +215,7 @@ impl<'a> Station<'a> {
     fn has_free_server(&self) -> bool {
         let busy = self.in_service.len() - self.aborted;
         self.spec
-            .servers
+            .concurrency
             .is_none_or(|servers| busy < servers as usize)
     }
 

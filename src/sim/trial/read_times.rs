@@ -27,7 +27,7 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
         return Duration::ZERO;
     };
     let slowest_service = read.rare(RARE_DELAY);
-    let Some(servers) = station.servers.map(f64::from) else {
+    let Some(servers) = station.concurrency.map(f64::from) else {
         return slowest_service;
     };
 

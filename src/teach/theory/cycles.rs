@@ -251,7 +251,7 @@ fn is_plain(tier: &TierSpec) -> bool {
         // The formulas are not used for cases with servers or limited caches.
         capacity: _,
         service: _,
-        servers: _,
+        concurrency: _,
         queue: _,
         // The formulas account for this.
         sub_caches: _,

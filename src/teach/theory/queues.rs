@@ -44,7 +44,7 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     }
 
     let station = only_station(case)?;
-    let count = station.servers?;
+    let count = station.concurrency?;
     let clients = PoissonClients::new(case, NamespaceIx::from_position(0))?;
     let service_time = mean_service_time(station, &clients)?;
     let arrivals: f64 = clients

@@ -24,7 +24,7 @@ fn invalid_sites() {
         "at = \"FRA\"\nbandwidth = \"0bit/s\"",
         indoc! {r#"
             at = "FRA"
-            servers = 0
+            concurrency = 0
             service.hit = "1ms""#},
         indoc! {r#"
             at = "FRA"
@@ -32,7 +32,7 @@ fn invalid_sites() {
             bandwidth = "1Gbit/s""#},
         indoc! {r#"
             at = "FRA"
-            servers = 4
+            concurrency = 4
             bandwidth = "1Gbit/s""#},
         "at = \"IAD\"\nservice.hit = \"1ms\"",
         indoc! {r#"

@@ -19,7 +19,7 @@ client.app = { at = 'IAD', reads = '50/s', writes = '20/s', timeout = '1s' }
 /// One server with a capacity of 100 reads per second.
 const SERVER: &str = "
 trials = 4
-namespace.db = { keys = 5000, replicas = ['IAD'], servers = 1, service = '10ms' }
+namespace.db = { keys = 5000, replicas = ['IAD'], concurrency = 1, service = '10ms' }
 client.app = { at = 'IAD', reads = '80/s' }
 ";
 

@@ -56,7 +56,7 @@ fn draw_scenario(seed: u32, lead: u32, duration: u32) -> String {
         replicas = ['IAD', 'FRA', 'SIN']
         replication.{policy}
         cache = {cache}
-        servers = 2
+        concurrency = 2
         service = '{service}'
         price.reads.each_million = 0.5
         [client.app]

@@ -18,7 +18,7 @@ replicas = ["FRA"]
 replication.single = {}
 [site.store]
 at = "FRA"
-servers = 1000
+concurrency = 1000
 service.read.exponential.mean = "10ms"
 service.write = "30ms"
 [client.users]

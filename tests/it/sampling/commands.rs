@@ -27,7 +27,7 @@ const CACHED: &str = r#"
 const SERVERS: &str = r#"
     [site.store]
     at = "FRA"
-    servers = 7
+    concurrency = 7
     service.read = "1ms"
 "#;
 

@@ -123,7 +123,7 @@ fn the_page_explains_a_stale_read_although_keys_share_servers_or_caches() {
     let servers = indoc! {"
         [site.store]
         at = 'IAD'
-        servers = 20
+        concurrency = 20
         service.read = '1ms'"};
     let caches = indoc! {"
         [site.edges]
@@ -200,7 +200,7 @@ fn a_sample_has_no_history() {
 #[test]
 #[ignore = "slow"]
 fn an_overloaded_sample_passes_nothing() {
-    let site = "site.db = { at = 'IAD', servers = 1, service.read = '1ms' }";
+    let site = "site.db = { at = 'IAD', concurrency = 1, service.read = '1ms' }";
     let folder = Folder::empty().file("s.toml", format!("{site}\n{UNIFORM}"));
 
     let overloaded = folder
@@ -213,7 +213,7 @@ fn an_overloaded_sample_passes_nothing() {
             .contains("FAIL: overload, the servers of IAD")
     );
     folder
-        .edgelag("run s.toml -o out --set site.db.servers=200")
+        .edgelag("run s.toml -o out --set site.db.concurrency=200")
         .run()
         .exits(0);
 }
@@ -221,7 +221,7 @@ fn an_overloaded_sample_passes_nothing() {
 #[test]
 #[ignore = "slow"]
 fn an_unknown_queue_leaves_out_only_what_it_affects() {
-    let site = "site.db = { at = 'IAD', servers = 8, service.read = '1ms' }";
+    let site = "site.db = { at = 'IAD', concurrency = 8, service.read = '1ms' }";
     let text = format!("{site}\n{CACHED}");
     let folder = Folder::empty().file("s.toml", text);
     let run = |options: &str| {

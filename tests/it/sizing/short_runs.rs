@@ -131,7 +131,7 @@ fn what_no_trial_has_seen_does_not_pass() {
 #[ignore = "slow"]
 fn retries_never_raise_throughput_above_capacity() {
     for limit in [
-        "servers = 2, service = '4ms', queue = 10",
+        "concurrency = 2, service = '4ms', queue = 10",
         "quota.reads = '500/s'",
     ] {
         for (rate, backoff) in [(550, "2s"), (600, "100ms"), (1_500, "1s")] {
@@ -161,7 +161,7 @@ fn utilization_does_not_depend_on_when_requests_arrive() {
         "at = 'IAD', arrivals.poisson = '2000/s', steps = [{ read = 'kv' }, { read = 'kv', after.exponential.mean = '3s' }]",
     ] {
         let scenario = format!(
-            "namespace.kv = {{ keys = 100_000, replicas = ['IAD'], servers = 10, service = '2ms' }}
+            "namespace.kv = {{ keys = 100_000, replicas = ['IAD'], concurrency = 10, service = '2ms' }}
              client.users = {{ {clients} }}"
         );
         assert_covers(metric(&run(&scenario, ""), "utilization"), 0.8);

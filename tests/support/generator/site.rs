@@ -68,7 +68,7 @@ fn servers(context: &Context, requests: [&str; 2]) -> Part {
     let both = all([reads.clone(), writes.clone()]);
 
     all([
-        set("servers", servers),
+        set("concurrency", servers),
         set("service", one_of([reads, writes, both.clone(), both])),
         context.feature(Feature::BoundedQueues, set("queue", one_of([0, 2, 3]))),
     ])

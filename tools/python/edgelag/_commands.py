@@ -50,7 +50,7 @@ def run(
             or 1/s.
         require: Thresholds, such as `["staleness.max < 5s"]`. They add to those of the scenario.
         minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
-            setting, such as "servers", whose lowest passing value is then in `solved`.
+            setting, such as "concurrency", whose lowest passing value is then in `solved`.
         maximize: Like `minimize`, but for the highest value, such as "hit_ratio" or "ttl".
         show: The metrics to show first in the summary, such as `["stale_rate", "cost"]`.
         set: Overrides by key: `{"trials": 20, "ttl": "30s"}`. A key can be shortened to any unique

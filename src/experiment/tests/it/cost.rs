@@ -100,7 +100,7 @@ fn with_sizes(size: &str) -> Summary {
     let site = indoc! {"
         [site.all]
         at = 'here'
-        servers = 1
+        concurrency = 1
         service.read = '1ms'
         capacity.bytes = '1MB'
     "};

@@ -381,7 +381,7 @@ impl Case {
         match resource {
             Resource::Servers(station) => Size {
                 servers: self.stations[station]
-                    .servers
+                    .concurrency
                     .map_or(f64::INFINITY, f64::from),
                 slots: self.stations[station].queue,
             },

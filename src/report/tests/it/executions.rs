@@ -58,7 +58,7 @@ fn all_keys_share_the_servers() {
         trials = 1
         duration = "100s"
         namespace.kv = { keys.count = 2, replicas = ["FRA"], replication.single = {} }
-        site.all = { at = "replicas", servers = 44, service.read = "40ms" }
+        site.all = { at = "replicas", concurrency = 44, service.read = "40ms" }
         [client.users]
         at = "FRA"
         namespace = "kv"

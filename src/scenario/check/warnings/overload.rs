@@ -54,13 +54,13 @@ pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
 fn servers_key(case: &Case, station: StationIx) -> String {
     let station = &case.stations[station];
     let StationOwner::Namespace(namespace, role) = station.owner else {
-        return key_in("site", &case.locations[station.at].name, "servers");
+        return key_in("site", &case.locations[station.at].name, "concurrency");
     };
 
     let setting = match role {
-        ServerRole::Replicas => "servers",
-        ServerRole::Edge => "cache.edge.servers",
-        ServerRole::Upper => "cache.upper.servers",
+        ServerRole::Replicas => "concurrency",
+        ServerRole::Edge => "cache.edge.concurrency",
+        ServerRole::Upper => "cache.upper.concurrency",
     };
     key_in("namespace", &case.namespaces[namespace].name, setting)
 }
@@ -87,7 +87,7 @@ pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
             key: key_in("namespace", &namespace.name, "price"),
             text: format!(
                 "the replica of `{}` in {} is billed as one server, but has unlimited capacity; \
-                 set `servers` and `service` in the namespace",
+                 set `concurrency` and `service` in the namespace",
                 namespace.name, case.locations[at].name
             ),
         });

@@ -103,26 +103,29 @@ fn what_has_no_obvious_default_is_an_error() {
 #[test]
 fn server_keys_without_an_effect_are_errors() {
     for (settings, expected) in [
-        ("servers = 2", "`servers` has no effect without `service`"),
         (
-            "servers = 2; queue = 1",
-            "`servers` has no effect without `service`",
+            "concurrency = 2",
+            "`concurrency` has no effect without `service`",
+        ),
+        (
+            "concurrency = 2; queue = 1",
+            "`concurrency` has no effect without `service`",
         ),
         (
             "queue = 1",
-            "`queue` has no effect without `servers` and `service`",
+            "`queue` has no effect without `concurrency` and `service`",
         ),
         (
             "service = '1ms'; queue = 1",
-            "`queue` has no effect without `servers`",
+            "`queue` has no effect without `concurrency`",
         ),
-        ("service = '1ms'; servers = 0", "`servers` is 0"),
+        ("service = '1ms'; concurrency = 0", "`concurrency` is 0"),
         ("service = {}", "`service` sets no time"),
         ("service.raed = '1ms'", "did you mean `read`"),
         ("service.hit = '1ms'", "unknown key `hit`"),
         (
-            "cache.edge = { ttl = '1s', servers = 2 }",
-            "`servers` has no effect without `service`",
+            "cache.edge = { ttl = '1s', concurrency = 2 }",
+            "`concurrency` has no effect without `service`",
         ),
         (
             "cache.local = { ttl = '1s', service = '1ms' }",
@@ -133,8 +136,8 @@ fn server_keys_without_an_effect_are_errors() {
             "too small for 3",
         ),
         (
-            "[site.x]; at = 'SIN'; servers = 2",
-            "`servers` has no effect without `service`",
+            "[site.x]; at = 'SIN'; concurrency = 2",
+            "`concurrency` has no effect without `service`",
         ),
         (
             "[site.x]; at = 'FRA'; service = '1ms'",

@@ -148,7 +148,7 @@ fn only_independent_keys_are_divided() {
         ("", "client.users.sessions.users = 2"),
         (
             "",
-            "site.all = { at = 'FRA', servers = 1, service.read = '1ms' }",
+            "site.all = { at = 'FRA', concurrency = 1, service.read = '1ms' }",
         ),
     ] {
         assert_eq!(groups(quorum, more), 1, "{quorum}{more}");

@@ -53,7 +53,7 @@ fn every_operation_ends_exactly_once() {
             "namespace.kv.cache.edge",
             "namespace.kv.cache.upper",
         ] {
-            for key in ["service", "servers", "queue"] {
+            for key in ["service", "concurrency", "queue"] {
                 plain = plain.without(&format!("{owner}.{key}"));
             }
         }
@@ -139,7 +139,7 @@ fn waits_grow_at_an_overloaded_server() {
         .clients("users", "here", "arrivals.every = '2ms'")
         .table(
             "site.store",
-            "at = 'here', servers = 1, service.read = '4ms', bandwidth = '1MB/s'",
+            "at = 'here', concurrency = 1, service.read = '4ms', bandwidth = '1MB/s'",
         );
 
     let found = run(&text.text());
@@ -181,7 +181,7 @@ fn a_hint_is_not_sent_while_the_write_waits() {
         .clients("users", "here", "arrivals.every = '2s', mix.write = 1")
         .table(
             "site.slow",
-            "at = 'slow', servers = 1, service.write = '1500ms'",
+            "at = 'slow', concurrency = 1, service.write = '1500ms'",
         );
 
     let found = trial(&text.text());
@@ -204,7 +204,7 @@ fn availability_with_retries(budget: &str, is_down: bool) -> f64 {
         )
         .table(
             "site.store",
-            "at = 'here', servers = 1, service.read = '1ms'",
+            "at = 'here', concurrency = 1, service.read = '1ms'",
         );
     let text = if is_down {
         text.table("fault.outage", OUTAGE)
@@ -244,7 +244,7 @@ fn a_run_away_queue_is_stopped() {
         .clients("users", "SIN", "arrivals.poisson = '2000/s'")
         .table(
             "site.store",
-            "at = 'FRA', servers = 1, service.read = '1ms'",
+            "at = 'FRA', concurrency = 1, service.read = '1ms'",
         )
         .table("limits", "waiting = 1000");
 
@@ -287,7 +287,7 @@ fn a_site_that_goes_down_loses_its_queue() {
         )
         .table(
             "site.store",
-            "at = 'NRT', servers = 1, service.read = '100ms'",
+            "at = 'NRT', concurrency = 1, service.read = '100ms'",
         )
         .table(
             "fault.down",

@@ -266,7 +266,7 @@ fn servers() {
         .times("0s", "100s")
         .replicas("origin", "single = {}")
         .readers("origin", "4/s");
-    let site = "at = 'origin', servers = 5, service.read.exponential.mean = '1s'";
+    let site = "at = 'origin', concurrency = 5, service.read.exponential.mean = '1s'";
     let rows = theory(&text.table("site.store", site));
     assert_formula(&rows, "* queue_wait mean", 0.554_112_554_112_554_1);
     assert_formula(&rows, "* queue_wait p99", 4.014_782_739_385_915);

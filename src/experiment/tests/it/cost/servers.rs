@@ -47,11 +47,11 @@ const NETWORK: &str = "network.rtt.constant = '10ms'\n";
 const SITES: &str = indoc! {"
     [site.large]
     at = 'IAD'
-    servers = 5
+    concurrency = 5
     service.read = '1ms'
     [site.small]
     at = 'FRA'
-    servers = 2
+    concurrency = 2
     service.write = '1ms'
 "};
 
@@ -96,7 +96,7 @@ fn each_preset_bills_the_servers_that_it_simulates() {
             twice += &formatdoc! {"
                 [site.twice-{index}]
                 at = '{location}'
-                servers = {}
+                concurrency = {}
             ",
             2 * servers};
         }
@@ -119,7 +119,7 @@ fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
     assert_dollars(cost(&summary(&text, &[]), "kv", "servers"), 80.0);
 
     let warning = "the replica of `kv` in SIN is billed as one server, but has unlimited \
-                   capacity; set `servers` and `service` in the namespace";
+                   capacity; set `concurrency` and `service` in the namespace";
     let warns = |text: &str| {
         let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_summary();
         warnings.iter().any(|found| found == warning)
@@ -145,7 +145,7 @@ fn shared_servers_are_billed_once() {
 #[test]
 fn own_servers_are_billed_to_their_namespace() {
     let with_servers = |name, servers| {
-        let own = format!("servers = {servers}\nservice = '1ms'\nprice =");
+        let own = format!("concurrency = {servers}\nservice = '1ms'\nprice =");
         namespace(name, "['IAD', 'FRA']", "server_per_month = 10").replace("price =", &own)
     };
     let text = format!(

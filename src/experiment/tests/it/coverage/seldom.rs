@@ -159,7 +159,7 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         .readers("here", "500/s")
         .table(
             "site.here",
-            "at = 'here', servers = 1, service.read.exponential.mean = '1ms', queue = 8",
+            "at = 'here', concurrency = 1, service.read.exponential.mean = '1ms', queue = 8",
         );
 
     let true_value = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));

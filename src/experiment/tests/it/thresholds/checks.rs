@@ -294,7 +294,7 @@ replicas = ["IAD"]
 replication.single = {}
 [site.origin]
 at = "IAD"
-servers = 1
+concurrency = 1
 service.read = "5ms"
 [client.users]
 at = "IAD"
@@ -453,7 +453,7 @@ fn a_location_stands_for_its_busiest_node() {
         replicas = { Frankfurt = 3 }
         replication.consensus.leader = 'Frankfurt.2'
         service = '4ms'
-        servers = 1
+        concurrency = 1
         [client.users]
         at = 'Frankfurt'
         reads = '150/s'

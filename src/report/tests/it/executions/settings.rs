@@ -146,7 +146,7 @@ fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&Sample)) {
         "replication = 'multi-primary', conflicts = 'siblings'",
         "replication = 'multi-primary', conflicts = 'counter'",
         "replication = 'multi-primary', conflicts = 'set'",
-        "replication = 'primary-backup', servers = 2, \
+        "replication = 'primary-backup', concurrency = 2, \
          service = { read = '5ms', write = '5ms', primary = { read = '9ms', write = '20ms' } }",
     ];
 

@@ -28,7 +28,7 @@ fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
         .clients("users", "edge", "arrivals.poisson = '200/s'")
         .table(
             "site.store",
-            "at = 'origin', servers = 1, service.read = '30ms'",
+            "at = 'origin', concurrency = 1, service.read = '30ms'",
         )
 }
 
@@ -193,7 +193,7 @@ fn slow_fetches(caches: &str) -> ScenarioText {
         .clients("users", "edge", "arrivals.poisson = '20/s'")
         .table(
             "site.store",
-            "at = 'origin', servers = 100, service.read = '40ms'",
+            "at = 'origin', concurrency = 100, service.read = '40ms'",
         )
 }
 
@@ -272,7 +272,7 @@ fn service_time(time: &str) -> ScenarioText {
         .readers("edge", "2/s")
         .table(
             "site.store",
-            &format!("at = 'origin', servers = 1, service.read = {{ {time} }}"),
+            &format!("at = 'origin', concurrency = 1, service.read = {{ {time} }}"),
         )
 }
 

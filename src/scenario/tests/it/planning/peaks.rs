@@ -150,7 +150,7 @@ fn load_and_limits_are_checked_at_the_peak() {
     let site = indoc! {"
         [site.store]
         at = 'FRA'
-        servers = 1
+        concurrency = 1
         service = { read = '2ms', write = '2ms' }"};
     let limits = "limits = { writes = '90/s', source = 'the manual' }\nkeys.count";
     let text = format!("{FOUR_CITIES}reads = '100/s'\nwrites = '20/s'{SALE}{site}")

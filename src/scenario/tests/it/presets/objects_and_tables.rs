@@ -81,7 +81,7 @@ fn cassandra_asks_only_the_replicas_that_it_needs() {
             "trials=2",
             "duration=40s",
             "client.users={ at = 'IAD', namespace = 'kv', reads = '1000/s', writes = '0/s' }",
-            "namespace.kv.servers=32",
+            "namespace.kv.concurrency=32",
         ];
         let found = show(name, &settings);
 

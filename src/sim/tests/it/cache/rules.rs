@@ -435,7 +435,7 @@ fn rules_without_sense_are_refused() {
             "`ttl_capped` has no effect",
         ),
         (
-            "cache.local = { ttl = '1s', servers = 5 }",
+            "cache.local = { ttl = '1s', concurrency = 5 }",
             "local caches have no servers",
         ),
         (

@@ -12,7 +12,7 @@ fn served(time: &str) -> Finding {
         .readers("here", "500/s")
         .table(
             "site.store",
-            &format!("at = 'here', servers = 1_000, service.read = {time}"),
+            &format!("at = 'here', concurrency = 1_000, service.read = {time}"),
         );
     run(&text.text())
 }

@@ -5,7 +5,7 @@ use edgelag_stats::Estimate;
 use edgelag_test_support::lab::{Finding, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Poisson reads with `rate` per second, served by the namespace's `servers`.
+/// Poisson reads with `rate` per second, served by the namespace's `concurrency`.
 fn station(rate: f64, duration: u32, servers: &str) -> Finding {
     let text = scenario()
         .seed(11)
@@ -53,7 +53,7 @@ fn utilization(found: &Finding) -> Estimate {
 #[test]
 #[ignore = "slow"]
 fn one_server_matches_m_m_1() {
-    let found = station(800.0, 402, &format!("servers = 1, {EXPONENTIAL}"));
+    let found = station(800.0, 402, &format!("concurrency = 1, {EXPONENTIAL}"));
 
     agrees("utilization", utilization(&found), 0.8);
     agrees("share that waits", found.waits("here"), 0.8);
@@ -75,7 +75,7 @@ fn one_server_matches_m_m_1() {
 #[test]
 #[ignore = "slow"]
 fn five_servers_match_erlang_c() {
-    let found = station(4_000.0, 62, &format!("servers = 5, {EXPONENTIAL}"));
+    let found = station(4_000.0, 62, &format!("concurrency = 5, {EXPONENTIAL}"));
     let erlang_c = 0.554_112_554_112_554_1;
 
     agrees("share that waits", found.waits("here"), erlang_c);
@@ -100,7 +100,7 @@ fn five_servers_match_erlang_c() {
 /// M/M/5/5: requests never wait, and are rejected if all five servers are busy (Erlang B).
 #[test]
 fn servers_without_a_queue_match_erlang_b() {
-    let servers = format!("servers = 5, queue = 0, {EXPONENTIAL}");
+    let servers = format!("concurrency = 5, queue = 0, {EXPONENTIAL}");
     let found = station(4_000.0, 12, &servers);
     let erlang_b = 0.199_066_874_027_993_78;
 
@@ -134,7 +134,7 @@ fn mean_waits_match_pollaczek_khinchine() {
         let found = station(
             700.0,
             252,
-            &format!("servers = 1, service = {{ {distribution} }}"),
+            &format!("concurrency = 1, service = {{ {distribution} }}"),
         );
         agrees(distribution, wait(&found, "mean"), mean_wait);
         agrees("share that waits", found.waits("here"), 0.7);
@@ -152,7 +152,7 @@ fn a_full_queue_rejects_requests() {
     let found = station(
         900.0,
         102,
-        &format!("servers = 1, queue = 4, {EXPONENTIAL}"),
+        &format!("concurrency = 1, queue = 4, {EXPONENTIAL}"),
     );
     let refused = found.read("error_rate", "overloaded");
     let answered = found.read("throughput", "rate");
@@ -171,7 +171,7 @@ fn requests_do_not_wait_for_free_servers() {
         r#"constant = "2s""#,
         r#"lognormal = { median = "1213061319ns", sigma = 1 }"#,
     ] {
-        let servers = format!("servers = 1000, service.read = {{ {distribution} }}");
+        let servers = format!("concurrency = 1000, service.read = {{ {distribution} }}");
         let found = station(3.0, 20_002, &servers);
 
         let share = utilization(&found);

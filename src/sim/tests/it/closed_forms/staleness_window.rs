@@ -547,14 +547,14 @@ fn only_a_replica_that_can_respond_first_keeps_a_window_open() {
         (String::new(), false),
         (site("service.write = '1ms'"), false),
         (site("bandwidth = '1Gbit/s'"), false),
-        (site("servers = 100, service.read = '1ms'"), false),
-        (site("servers = 100, service.read = '1s'"), true),
-        (site("servers = 1, service.read = '1ms'"), false),
-        (site("servers = 1, service.read = '50ms'"), true),
+        (site("concurrency = 100, service.read = '1ms'"), false),
+        (site("concurrency = 100, service.read = '1s'"), true),
+        (site("concurrency = 1, service.read = '1ms'"), false),
+        (site("concurrency = 1, service.read = '50ms'"), true),
         (fault("site-down.at = 'GRU'"), false),
         (fault("site-slow = { at = 'IAD', added = '1s' }"), false),
         (
-            site("servers = 100, service.read = '1ms'")
+            site("concurrency = 100, service.read = '1ms'")
                 + "\n"
                 + &fault("site-slow = { at = 'IAD', factor = 1000 }"),
             true,

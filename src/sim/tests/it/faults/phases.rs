@@ -161,7 +161,7 @@ fn check_warns_of_the_load_that_a_fault_moves() {
     let servers = indoc! {"
         [site.all]
         at = ['a', 'b']
-        servers = 1
+        concurrency = 1
         service.read = '60ms'
     "};
     let overloads = |fault: &str| {

@@ -19,7 +19,7 @@ fn slow_server(faults: &[(&str, f64)]) -> String {
         .clients("users", "here", "arrivals.every = '10ms'")
         .table(
             "site.store",
-            "at = 'here', servers = 1, service.read = '4ms'",
+            "at = 'here', concurrency = 1, service.read = '4ms'",
         );
     for (name, factor) in faults {
         let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");

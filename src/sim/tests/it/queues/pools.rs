@@ -37,10 +37,10 @@ fn assert_utilization(found: &Finding, scope: Scope, expected: f64) {
 
 #[test]
 fn namespaces_at_one_location_do_not_affect_each_other() {
-    let own = "servers = 1, service.exponential.mean = '8ms', cache.edge = { ttl = '1s', \
-               servers = 1, service = '1ms', capacity.entries = 10 }";
-    let overloaded = "servers = 1, queue = 3, service = '50ms', cache.edge = { ttl = '1s', \
-                      servers = 1, service = '20ms', capacity.entries = 2 }";
+    let own = "concurrency = 1, service.exponential.mean = '8ms', cache.edge = { ttl = '1s', \
+               concurrency = 1, service = '1ms', capacity.entries = 10 }";
+    let overloaded = "concurrency = 1, queue = 3, service = '50ms', cache.edge = { ttl = '1s', \
+                      concurrency = 1, service = '20ms', capacity.entries = 2 }";
 
     let alone = trial(&in_frankfurt(own, ""));
     let together = trial(&in_frankfurt(own, &other(overloaded)));
@@ -58,9 +58,12 @@ fn namespaces_at_one_location_do_not_affect_each_other() {
 /// 1 ms at the only server of the cache.
 #[test]
 fn replicas_and_caches_have_their_own_utilization() {
-    let kv = "servers = 2, service = '4ms', \
-              cache.edge = { ttl = '0s', servers = 1, service.fill = '1ms' }";
-    let found = run(&in_frankfurt(kv, &other("servers = 1, service = '7ms'")));
+    let kv = "concurrency = 2, service = '4ms', \
+              cache.edge = { ttl = '0s', concurrency = 1, service.fill = '1ms' }";
+    let found = run(&in_frankfurt(
+        kv,
+        &other("concurrency = 1, service = '7ms'"),
+    ));
 
     assert_utilization(&found, Scope::for_namespace("kv"), 0.2);
     assert_utilization(&found, Scope::for_namespace("kv.cache.edge"), 0.1);
@@ -76,9 +79,12 @@ fn without_servers_nothing_queues() {
 
 #[test]
 fn a_site_overrides_single_keys() {
-    let kv = "servers = 2, service = '4ms'";
+    let kv = "concurrency = 2, service = '4ms'";
 
-    let more_servers = run(&in_frankfurt(kv, "site.x = { at = 'FRA', servers = 4 }"));
+    let more_servers = run(&in_frankfurt(
+        kv,
+        "site.x = { at = 'FRA', concurrency = 4 }",
+    ));
     assert_utilization(&more_servers, Scope::for_namespace("kv"), 0.1);
 
     let slower = run(&in_frankfurt(
@@ -91,8 +97,9 @@ fn a_site_overrides_single_keys() {
 /// 200 reads a second take 3 ms each.
 #[test]
 fn namespaces_share_a_site_with_servers_and_service() {
-    let rest = other("service = '1s'") + "site.x = { at = 'FRA', servers = 1, service = '3ms' }";
-    let found = run(&in_frankfurt("servers = 2, service = '4ms'", &rest));
+    let rest =
+        other("service = '1s'") + "site.x = { at = 'FRA', concurrency = 1, service = '3ms' }";
+    let found = run(&in_frankfurt("concurrency = 2, service = '4ms'", &rest));
     assert_utilization(&found, Scope::ALL, 0.6);
 }
 

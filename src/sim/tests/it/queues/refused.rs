@@ -18,7 +18,7 @@ replication.primary-backup = { primary = "here", mode = "asynchronous", read_fro
 [client]
 users = { at = ["here", "there"], namespace = "kv", trace = { file = "t.csv", start = "0" } }
 [site]
-backup = { at = "there", servers = 1, queue = 0, service.write = "250ms" }
+backup = { at = "there", concurrency = 1, queue = 0, service.write = "250ms" }
 "#;
 
 /// By hand: the first write reaches the backup at 1.05 s and is stored at 1.3 s. The second arrives

@@ -39,7 +39,7 @@ fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
     million_reads(&formatdoc! {"
         [site.store]
         at = 'replicas'
-        servers = {servers}
+        concurrency = {servers}
         service.read.exponential.mean = '{mean}'
         {rest}"})
 }
@@ -164,7 +164,7 @@ fn unknown_queue(settings: &[&str]) -> Option<UnknownQueue> {
         network.rtt.constant = '100ms'
         namespace.kv = { keys.count = 100_000, replicas = ['FRA'] }
         client.users = { at = 'FRA', namespace = 'kv', reads = '3000/s', writes = '200/s' }
-        site.store = { at = 'replicas', servers = 4, service = { read = '0.7ms', write = '0.7ms' } }"};
+        site.store = { at = 'replicas', concurrency = 4, service = { read = '0.7ms', write = '0.7ms' } }"};
     let settings: Vec<String> = settings.iter().map(|&it| it.to_owned()).collect();
 
     let case = &load_with(text, &settings).cases[0];
@@ -182,7 +182,7 @@ const FAULT: &str = "fault.down={ what.site-down.at = 'FRA', start = '1min', for
 const SLOWDOWN: &str = "fault.slow={ what.site-slow = { at = 'FRA', factor = 3 }, for = '9s' }";
 const FLOW: &str = "client.jobs={ at = 'FRA', arrivals.poisson = '9/s', \
                     steps = [{ write = 'kv' }, { read = 'kv' }] }";
-const AMPLE: &str = "site.store.servers=40";
+const AMPLE: &str = "site.store.concurrency=40";
 
 /// With each of these, waits that were drawn independently once gave a wrong verdict.
 #[test]
@@ -215,7 +215,7 @@ fn busy_queues_need_steady_independent_load() {
             Reach::Timing,
         ),
         (
-            &["site.store.servers=1"],
+            &["site.store.concurrency=1"],
             "near or above the limit",
             Reach::Overload,
         ),
@@ -241,10 +241,10 @@ fn caches_and_links_have_bursts_of_their_own() {
 
     let skewed = "namespace.kv.keys.popularity.zipf=1";
     let local = "namespace.kv.cache.local={ ttl = '1s', sub_caches = 20, ttl_capped = true }";
-    let capped = unknown_queue(&[skewed, cached, local, "site.store.servers=2"]).unwrap();
+    let capped = unknown_queue(&[skewed, cached, local, "site.store.concurrency=2"]).unwrap();
     assert_eq!(capped.reason, "with batches, purges or joint expiries");
 
-    let coalesced = unknown_queue(&[cached, "site.store.servers=1"]).unwrap();
+    let coalesced = unknown_queue(&[cached, "site.store.concurrency=1"]).unwrap();
     assert_eq!(coalesced.reach, Reach::Traffic);
 
     let large_writes = [
@@ -290,7 +290,7 @@ fn quiet_queues_need_room_for_bursts() {
     assert!(unknown_queue(&[AMPLE, FAULT]).is_some());
     assert!(unknown_queue(&[AMPLE, TWO_REPLICAS, PULLS]).is_some());
     assert_eq!(
-        unknown_queue(&["site.store.servers=1100", TWO_REPLICAS, PULLS]),
+        unknown_queue(&["site.store.concurrency=1100", TWO_REPLICAS, PULLS]),
         None
     );
 }
@@ -320,7 +320,7 @@ fn other_queues_are_simulated_with_all_keys() {
         trials = 6
         namespace.kv = { keys.count = 100_000, replicas = ['IAD'] }
         client.users = { at = 'IAD', reads = '320000/s', retries.retries = 3 }
-        site.store = { at = 'IAD', servers = 1, queue = 9, service.read.exponential.mean = '2.5us' }"};
+        site.store = { at = 'IAD', concurrency = 1, queue = 9, service.read.exponential.mean = '2.5us' }"};
     assert!(load(text).cases[0].sample.is_none());
 
     let rejected = 0.2 * 0.8_f64.powi(10) / (1.0 - 0.8_f64.powi(11));
@@ -358,7 +358,7 @@ fn behind_caches(sample: &str) -> Finding {
 
         [site.origin]
         at = "replicas"
-        servers = 14
+        concurrency = 14
         service.read.lognormal = {{ median = "10ms", sigma = 0.5 }}
         "#
     ))
@@ -411,7 +411,7 @@ fn the_peak_utilization_is_never_below_the_mean() {
              trials = 4
              duration = '10min'
              sample = 5_000
-             namespace.kv = {{ keys = 1_000_000, replicas = ['IAD'], servers = 4, service = '1ms' }}
+             namespace.kv = {{ keys = 1_000_000, replicas = ['IAD'], concurrency = 4, service = '1ms' }}
              namespace.other = {{ keys = 1_000_000, replicas = ['FRA'] }}
              client.writers = {{ at = 'IAD', namespace = 'kv', writes = '0.3/s' }}
              client.readers = {{ at = 'FRA', namespace = 'other', reads = '1000/s' }}"

@@ -426,7 +426,7 @@ fn servers_get_the_whole_weight_of_the_heaviest_read() {
         factor = 1.1
         [site.store]
         at = 'IAD'
-        servers = 1_000
+        concurrency = 1_000
         service.read.constant = '1ns'
     "});
 

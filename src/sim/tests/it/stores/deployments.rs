@@ -48,7 +48,7 @@ fn a_follower_with_a_slow_disk_is_stale() {
                  replicas = ['a', 'b', 'c']
                  replication.consensus = {{ reads = 'local', {options} }}
                  [site]
-                 slow = {{ at = 'c', servers = 10, service.write = '500ms' }}
+                 slow = {{ at = 'c', concurrency = 10, service.write = '500ms' }}
                  [client]
                  writers = {{ at = 'a', writes = '10/s' }}
                  readers = {{ at = 'c', reads = '50/s' }}"
@@ -76,7 +76,7 @@ fn a_replica_bears_the_load_of_all_writes() {
                  replicas = ['a', 'b', 'c', 'd']
                  replication.{policy}
                  [site]
-                 small = {{ at = 'd', servers = 1, service.write = '8ms' }}
+                 small = {{ at = 'd', concurrency = 1, service.write = '8ms' }}
                  [client]
                  app = {{ at = 'a', writes = '50/s' }}
                  {fault}"
@@ -149,7 +149,7 @@ fn a_catch_up_keeps_what_it_has_stored() {
                  replicas = ['a', 'b']
                  replication.primary-backup = {{ fan_out = 'log', promote_after = '2s' }}
                  [site]
-                 slow = {{ at = 'b', servers = 1, service.write = '80ms' }}
+                 slow = {{ at = 'b', concurrency = 1, service.write = '80ms' }}
                  [fault]
                  outage = {{ what.replica-down.at = 'b', start = '10s', for = '20s' }}
                  crash = {{ what.replica-down.at = 'a', start = '80s' }}

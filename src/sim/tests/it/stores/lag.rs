@@ -432,7 +432,7 @@ fn few_percentiles_warn_of_what_they_decide() {
     let network = format!("rtt.constant = '1ms', jitter = {few}");
     let of_jitter = warnings(regular_writes("multi-primary = {}", "b").network(&network));
     assert!(of_jitter.contains("`network.jitter`: p90 may be anywhere from 12ms to 800ms"));
-    assert!(!(of_lag + &of_jitter).contains("servers"));
+    assert!(!(of_lag + &of_jitter).contains("concurrency"));
 }
 
 /// No write travels between `d` and `b`. However often that link fails, `b` has each write 200 ms

@@ -39,7 +39,7 @@ fn scenarios() -> Scenarios {
 fn with_slow_disk() -> Scenarios {
     scenarios()
         .with(fields(
-            "site.slow.service.write = '700ms', site.slow.servers = 1000",
+            "site.slow.service.write = '700ms', site.slow.concurrency = 1000",
         ))
         .with_in_context(|context| set("site.slow.at", context.replica()))
 }
