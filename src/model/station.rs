@@ -13,6 +13,8 @@ use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
+use crate::sharding::Sharding;
+
 edgelag_base::named! {
     /// The kinds of work that servers do.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -195,13 +197,14 @@ pub struct StationSpec {
     pub at: LocationIx,
     /// Whose work it does.
     pub owner: StationOwner,
-    /// Number of requests served in parallel, at least 1; `None` if unlimited, so that none waits.
+    pub sharding: Sharding,
+    /// The requests that one machine serves at once, at least 1. `None` means that none waits.
     pub concurrency: Option<u32>,
     /// How long a server is busy with a request.
     pub service: ServiceTimes,
     /// The mean service times in seconds, in the order of [`ServiceKind::ALL`].
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
-    /// Maximum number of waiting requests; unlimited if `None`.
+    /// Maximum number of waiting requests per machine; unlimited if `None`.
     pub queue: Option<u32>,
 }
 
@@ -266,6 +269,15 @@ impl StationSpec {
             .filter_map(|kind| Stall::find(kind, self.service.of(kind)?, moment))
             // Of equally rare ones, this picks the first and most frequent kind of work.
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
+    }
+
+    /// Returns the mean service time of its most frequent kind of work, in seconds.
+    pub fn typical_service(&self) -> f64 {
+        self.mean_service
+            .into_iter()
+            .flatten()
+            .next()
+            .unwrap_or(0.0)
     }
 
     /// Whether it can do work for a namespace.

@@ -3,7 +3,7 @@
 
 use std::cell::LazyCell;
 
-use edgelag_base::{Duration, KeyId, LocationIx, Probability, RngStream, StationIx, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, Probability, RngStream, StationIx};
 use edgelag_model::case::{Case, Namespace, Population, Stream};
 use edgelag_model::replication::{ExchangeKind, PossibleRoute, Route};
 use edgelag_model::station::{ServerRole, ServiceKind};
@@ -16,10 +16,7 @@ pub const FULL_LOAD: f64 = 1.0 - 1e-9;
 /// How many reads are sampled to estimate which replicas a policy asks.
 const REPLICA_DRAWS: u32 = 64;
 
-/// How many keys are sampled to estimate the share of reads that miss a cache.
-const KEY_DRAWS: u32 = 256;
-
-/// The load that clients put on a station, per second.
+/// The load that clients put on a station, per second, if each machine were like the busiest.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OfferedLoad {
     /// Seconds of work for writes, and for reads if there is no cache.
@@ -28,6 +25,8 @@ pub struct OfferedLoad {
     pub misses: f64,
     /// Seconds of work for reads, if caches serve all of them.
     pub hits: f64,
+    /// Seconds of work at the replicas for reads, if no cache serves any.
+    pub cold: f64,
 }
 
 impl OfferedLoad {
@@ -103,7 +102,11 @@ fn add_read_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut
             at,
         ) {
             let load = &mut loads.stations[station];
-            load.uncached += uncached_reads * requests_per_read * seconds;
+            load.uncached += uncached_reads
+                * requests_per_read
+                * seconds
+                * imbalance(case, station, clients, OpKind::Read);
+            load.cold += reads * requests_per_read * seconds;
             load.misses += *misses * requests_per_read * seconds;
         }
     }
@@ -123,7 +126,8 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
             ServiceKind::ReplicaWrite,
             at,
         ) {
-            loads.stations[station].uncached += per_second * seconds;
+            loads.stations[station].uncached +=
+                per_second * seconds * imbalance(case, station, clients, OpKind::Write);
         }
     };
 
@@ -143,6 +147,14 @@ fn add_write_load(case: &Case, clients: &Population, stream: &Stream, loads: &mu
             add_writes(route.coordinator(), writes * share);
         }
     }
+}
+
+fn imbalance(case: &Case, station: StationIx, clients: &Population, kind: OpKind) -> f64 {
+    let usual = case.namespaces[clients.namespace].catalog.popularity();
+    let popularity = clients
+        .keys_for(kind)
+        .map_or(usual, |keys| &keys.popularity);
+    case.stations[station].sharding.imbalance(popularity)
 }
 
 /// The station that does a kind of work at a location, and its mean service time in seconds; `None`
@@ -195,16 +207,7 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
 /// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key
 /// with r reads per second, it is 1 / (1 + r × TTL).
 pub fn share_of_renewals(popularity: &Popularity, reads: f64, ttl: Duration) -> f64 {
-    // Popular keys are drawn more often, so the mean over the draws weights each key by its reads.
-    let ttl = ttl.as_secs_f64();
-    let mut rng = RngStream::for_trial(0, 0).rng();
-    let mut sum = 0.0;
-    for _ in 0..KEY_DRAWS {
-        let key = popularity.sample(Time::ZERO, &mut rng);
-        let reads_of_key = reads * popularity.share(key, Time::ZERO);
-        sum += 1.0 / (1.0 + reads_of_key * ttl);
-    }
-    sum / f64::from(KEY_DRAWS)
+    popularity.mean_over_requests(|_, fraction| 1.0 / (1.0 + reads * fraction * ttl.as_secs_f64()))
 }
 
 /// A replica that serves reads.

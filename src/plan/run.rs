@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use edgelag_model::case::{Case, Rounds, Sample, SamplingObstacle};
 
-use crate::sampling::queues::queues_look_known;
+use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, is_sampled_early};
 use crate::tuning::{
@@ -82,7 +82,7 @@ impl RunPlan {
         let mut rounds = Rounds::growing(first, affordable, options.effort);
         let may_exceed_budget =
             MAX_UNDERESTIMATE * f64::from(first) > options.effort.max(1.0) * affordable;
-        if may_exceed_budget && !has_changing_queues(case) {
+        if may_exceed_budget && !needs_full_incidents(case) {
             rounds = rounds.with_pilot(PILOT_TRIALS);
         }
         Ok(RunPlan { sample, rounds })
@@ -112,7 +112,17 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
                 };
                 (scale * MAX_OPERATIONS, scale * SAMPLED_OPERATIONS)
             } else {
-                (largest_full_trial(case, options), DEFAULT_OPERATIONS)
+                // More trials can't shrink the error of a sampled queue, but larger ones can.
+                let queues = QueueForecast::new(case);
+                let scale = if queues == QueueForecast::Busy {
+                    options.effort.max(1.0)
+                } else {
+                    1.0
+                };
+                (
+                    largest_full_trial(case, queues, options),
+                    scale * DEFAULT_OPERATIONS,
+                )
             };
             let is_large = case.operations() > sampled_above;
             Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))
@@ -121,7 +131,7 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
 }
 
 /// The operations above which a case is sampled, although simulating all keys would tell more.
-fn largest_full_trial(case: &Case, options: RunOptions) -> f64 {
+fn largest_full_trial(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
     /// This many are worth the wait if a sample would leave most metrics inconclusive.
     const LAST_RESORT: f64 = 2e7;
 
@@ -135,7 +145,7 @@ fn largest_full_trial(case: &Case, options: RunOptions) -> f64 {
     };
 
     let effort = options.effort.max(1.0);
-    match (queues_look_known(case), options.is_self_sized) {
+    match (queues != QueueForecast::Unknown, options.is_self_sized) {
         (true, true) => effort * within_budgets(0.5),
         (true, false) => effort * SAMPLED_ABOVE,
         (false, true) => effort * LAST_RESORT.min(within_budgets(max_overdraft(case))),
@@ -171,10 +181,17 @@ fn budget(case: &Case) -> f64 {
 
 /// Returns the predicted cost of the first round, in budgets, above which a case is refused.
 fn max_overdraft(case: &Case) -> f64 {
-    if has_changing_queues(case) { 10.0 } else { 2.0 }
+    if needs_full_incidents(case) {
+        10.0
+    } else {
+        2.0
+    }
 }
 
-/// Queues under changing load may exceed the budget, because a sample can't reproduce them.
-fn has_changing_queues(case: &Case) -> bool {
-    has_timeline(case) && !case.resources().is_empty()
+/// Returns true if a queue under changing load needs all traffic, which may exceed the budget.
+fn needs_full_incidents(case: &Case) -> bool {
+    has_timeline(case)
+        && !case.resources().is_empty()
+        && (case.sampling_obstacle().is_some()
+            || QueueForecast::new(case) == QueueForecast::Unknown)
 }

@@ -1,11 +1,14 @@
 //! The situations in which the load differs from its mean: peaks, the hours of a day, and faults
 //! that move traffic. Each is a case in which that situation is permanent.
 
+use std::cell::LazyCell;
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, IncidentKind, Stream, Timing};
 use edgelag_model::faults::{ClientsOfSite, Fault, FaultEffect, Schedule};
+
+use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
 
 /// At most this many peaks, and as many faults, are examined, because each estimate takes time.
 const MAX_SITUATIONS: usize = 32;
@@ -19,17 +22,17 @@ const TIMES_OF_DAY: u32 = 24;
 const DAY: Duration = Duration::from_nanos(24 * 3600 * 1_000_000_000);
 
 /// A time at which the load may be higher than on average.
-pub struct Situation {
+struct Situation {
     /// When it occurs, as the end of a sentence: "during the peak `sale`".
-    pub when: String,
+    when: String,
     /// The case with the mean rates and the routes of that time.
-    pub case: Case,
+    case: Case,
     /// The locations that are down, and so have no load.
-    pub down: Vec<LocationIx>,
+    down: Vec<LocationIx>,
 }
 
 /// The situations of a case, one by one, because each holds a copy of the case.
-pub fn situations(case: &Case) -> impl Iterator<Item = Situation> {
+fn situations(case: &Case) -> impl Iterator<Item = Situation> {
     let busy_times = busy_times(case);
 
     let faults = case
@@ -229,4 +232,102 @@ fn move_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
             None => stream.per_second = 0.0,
         }
     }
+}
+
+/// The load of a station or a link in some situation.
+pub struct TimedLoad<L> {
+    pub load: L,
+    /// See [`Situation::when`]; `None` for the mean over the run.
+    when: Option<String>,
+}
+
+impl<L> TimedLoad<L> {
+    fn mean(load: L) -> TimedLoad<L> {
+        TimedLoad { load, when: None }
+    }
+
+    /// The words that follow the amount of the load.
+    pub fn time(&self) -> String {
+        match &self.when {
+            Some(when) => format!(" {when}"),
+            None => String::new(),
+        }
+    }
+
+    /// How long a queue grows under this load.
+    pub fn duration(&self) -> &'static str {
+        match self.when {
+            Some(_) => "as long as this load lasts",
+            None => "without bound",
+        }
+    }
+}
+
+/// The situations in which each station and each link has most to do.
+pub struct HighestLoads {
+    pub stations: Vec<TimedLoad<OfferedLoad>>,
+    /// By location, in bits per second.
+    pub bits: Vec<TimedLoad<f64>>,
+}
+
+/// The highest loads, among the mean and all situations.
+pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> HighestLoads {
+    /// A situation must exceed the load by this factor, so that rounding errors name none.
+    const HIGHER: f64 = 1.0 + 1e-9;
+
+    let mut highest = HighestLoads {
+        stations: mean.stations.iter().copied().map(TimedLoad::mean).collect(),
+        bits: mean.bits.iter().copied().map(TimedLoad::mean).collect(),
+    };
+
+    for Situation { when, case, down } in situations(case) {
+        let loads = estimate_loads(&case);
+
+        for (position, load) in loads.stations.into_iter().enumerate() {
+            let highest = &mut highest.stations[position];
+            if !down.contains(&case.stations[position].at)
+                && load.least_work() > HIGHER * highest.load.least_work()
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
+            }
+        }
+
+        for (position, load) in loads.bits.into_iter().enumerate() {
+            let highest = &mut highest.bits[position];
+            if !down.contains(&LocationIx::from_position(position)) && load > HIGHER * highest.load
+            {
+                let when = Some(when.clone());
+                *highest = TimedLoad { load, when };
+            }
+        }
+    }
+    highest
+}
+
+/// Estimates each station's load at its worst time, in busy servers, including slowdowns.
+pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
+    let highest = highest_loads(case, &estimate_loads(case)).stations;
+    case.stations
+        .iter()
+        .zip(highest)
+        .map(|(station, timed)| timed.load.least_work() * worst_slowdown(case, station.at))
+        .collect()
+}
+
+fn worst_slowdown(case: &Case, location: LocationIx) -> f64 {
+    let factors = case.faults.iter().filter_map(|fault| match &fault.effect {
+        FaultEffect::Slow { at, factor, .. } if at.contains(&location) => Some(*factor),
+        _ => None,
+    });
+    factors.fold(1.0, f64::max)
+}
+
+/// Estimates the utilization of the busiest machine at its worst time, or returns 0 if no request
+/// can queue. The estimate omits retries and cold caches, so it tends to be low.
+pub fn peak_utilization(case: &Case) -> f64 {
+    let loads = LazyCell::new(|| peak_loads(case));
+    case.limited_stations()
+        .map(|(station, servers)| loads[station] / f64::from(servers))
+        .fold(0.0, f64::max)
 }

@@ -10,7 +10,7 @@ use edgelag_model::faults::{Fault, Schedule};
 use edgelag_model::station::StationSpec;
 
 use crate::sampling::least_operations;
-use crate::sampling::queues::queues_look_known;
+use crate::sampling::queues::QueueForecast;
 use crate::start::{backlog_factor, time_scale, warmup_of_traces};
 use crate::tuning::{
     MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, WANTED_FAULTS, WANTED_OPERATIONS,
@@ -181,8 +181,13 @@ pub(crate) fn is_sampled_early(case: &Case) -> bool {
         writes.any(|writes| writes * MAX_OPERATIONS < rate)
     };
 
+    let small_sample_suffices = || match QueueForecast::new(case) {
+        QueueForecast::Quiet => true,
+        QueueForecast::Busy => !has_timeline(case),
+        QueueForecast::Unknown => false,
+    };
     case.sampling_obstacle().is_none()
-        && (case.resources().is_empty() || (has_rare_writes() && queues_look_known(case)))
+        && (case.resources().is_empty() || (has_rare_writes() && small_sample_suffices()))
 }
 
 /// The second by which all incidents and the recovery from them are over; 0 without incidents.

@@ -406,6 +406,7 @@ pub(crate) fn time_scale(case: &Case) -> Duration {
 fn queue_settling_time(case: &Case) -> Duration {
     let mut longest: f64 = 0.0;
     for (station, servers, utilization) in utilizations(case) {
+        let servers = servers / f64::from(station.sharding.machines);
         let times = station.mean_service.into_iter().flatten();
         let service = times.fold(0.0, f64::max);
         let distance = (1.0 - utilization).abs().max(MIN_DISTANCE_FROM_SATURATION);
@@ -616,7 +617,7 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
 }
 
 /// The time after which the caches of a namespace no longer show that they started empty.
-fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     if !namespace.has_caches() {
         return Duration::ZERO;

@@ -32,7 +32,7 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
     let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
 
     let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
-    passes(case, sample) * per_operation * (simulated + of_closed_loops)
+    per_operation * (simulated + of_closed_loops)
         + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
         + overhead(case)
 }
@@ -43,21 +43,12 @@ pub(crate) fn counted_work(case: &Case, events: f64) -> f64 {
     const PER_SAMPLED_KEY: f64 = 20.0;
 
     // Events take longer in one large queue, and longer still if each needs a weight.
-    let per_pass = match &case.sample {
+    let simulation = match &case.sample {
         Some(_) => 4.0 * events + PER_SAMPLED_KEY * case.simulated_keys() as f64,
         None if case.needs_time_order() => 2.0 * events,
         None => events,
     };
-    passes(case, case.sample.as_deref()) * per_pass + overhead(case)
-}
-
-/// A sample with queues may need a second pass.
-fn passes(case: &Case, sample: Option<&Sample>) -> f64 {
-    if sample.is_some() && case.has_queues() {
-        2.0
-    } else {
-        1.0
-    }
+    simulation + overhead(case)
 }
 
 /// Returns the work to set up, save, and analyze a trial.

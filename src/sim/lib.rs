@@ -19,7 +19,7 @@ mod faults;
 
 mod effect;
 mod flow;
-mod full_load;
+
 mod group;
 mod hold;
 mod id_slab;

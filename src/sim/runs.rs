@@ -7,7 +7,6 @@ use edgelag_model::price::CostItem;
 use crate::counters::{FaultPeriod, Observations};
 use crate::execution::Execution;
 use crate::faults::Faults;
-use crate::full_load::{self, settled_trial};
 use crate::observer::{HypotheticalRead, Observers, Question, isolated};
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
@@ -43,11 +42,7 @@ pub(crate) fn run_prepared(
 ) -> Result<Observations, TrialError> {
     let traffic_share = isolated::share_of_traffic(trial.case);
     let on_traffic = |part: f64| on_progress(part * traffic_share);
-    let mut observations = if trial.full_load.is_some() {
-        full_load::run(&mut trial, &on_traffic)?
-    } else {
-        run_traffic(&mut trial, execution, threads, &on_traffic)?
-    };
+    let mut observations = run_traffic(&mut trial, execution, threads, &on_traffic)?;
 
     let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
     complete(&trial, &mut observations, &on_isolated_writes)?;
@@ -149,7 +144,7 @@ pub fn record_trial_while(
 
 /// The history of [`record_trial`] until a given time. Operations in progress have no end then.
 pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
-    let trial = settled_trial(case, trial);
+    let trial = Trial::new(case, trial, &|_| true);
     let mut world = recorded_world(&trial);
     while world.context.now() < until && world.step() {}
     world.take_history()
@@ -166,7 +161,7 @@ fn recorded_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
 /// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
 /// start no fetch that others could join, but they can join a fetch in progress.
 pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
-    let trial = settled_trial(case, trial);
+    let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::for_key(&trial, question.namespace, question.key);
     let reader_count = question.from.len();
 
@@ -207,7 +202,7 @@ pub fn trace_key(
     namespace: NamespaceIx,
     key: KeyId,
 ) -> Result<TracedKey, TrialError> {
-    let trial = settled_trial(case, trial);
+    let trial = Trial::new(case, trial, &|_| true);
     let mut world = with_tracer(World::for_key(&trial, namespace, key), namespace, key);
     world.run(&|_| true)?;
     Ok(TracedKey::new(world, namespace, key))
@@ -221,15 +216,14 @@ pub fn trace_key_until(
     key: KeyId,
     until: Time,
 ) -> TracedKey {
-    let trial = settled_trial(case, trial);
+    let trial = Trial::new(case, trial, &|_| true);
     let mut world = with_tracer(World::for_key(&trial, namespace, key), namespace, key);
     while world.context.now() < until && world.step() {}
     TracedKey::new(world, namespace, key)
 }
 
-/// As [`trace_key_until`], but without the load of other keys: their reads are left out, and in a
-/// sample no request waits for servers, links or quotas. This takes a small part of the time of a
-/// trial, but may differ from what the key encountered in that trial.
+/// As [`trace_key_until`], but without the load of other keys: their reads are left out. This
+/// takes a small part of the time of a trial, but may differ from what the key encountered in it.
 pub fn trace_key_alone(
     case: &Case,
     trial: u32,
@@ -294,8 +288,7 @@ pub(crate) fn run_recorded(
     is_wanted: &(dyn Fn() -> bool + Sync),
 ) -> Result<TracedTrial, TrialError> {
     let on_progress = |_| is_wanted();
-    let mut trial = Trial::new(case, trial, &on_progress);
-    let unknown_queue = full_load::settle(&mut trial, &on_progress);
+    let trial = Trial::new(case, trial, &on_progress);
     let mut world = recorded_world(&trial);
     world.context.tracer = tracer.map(Box::new);
     world.run(&on_progress)?;
@@ -303,7 +296,6 @@ pub(crate) fn run_recorded(
     let trace = take_trace(&mut world);
     let history = world.take_history();
     let mut observations = world.finish_with(&history);
-    observations.unknown_queue = unknown_queue;
     complete(&trial, &mut observations, &on_progress)?;
     Ok(TracedTrial {
         observations,

@@ -140,6 +140,17 @@ impl SampledEstimate {
         self
     }
 
+    /// Widens the interval to include a value that an equally plausible model gives.
+    #[must_use]
+    pub fn covering(mut self, value: f64) -> SampledEstimate {
+        self.variation.model_range = Some(self.variation.with_model_error((value, value)));
+        self.estimate.interval = self
+            .estimate
+            .interval
+            .map(|interval| self.variation.with_model_error(interval));
+        self
+    }
+
     /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
     #[must_use]
     pub fn in_unit(mut self, size: f64) -> SampledEstimate {
@@ -151,6 +162,10 @@ impl SampledEstimate {
         self.estimate = self.estimate.in_unit(size);
         self.variation.event_weight /= size;
         self.variation.unseen_tail /= size;
+        self.variation.model_range = self
+            .variation
+            .model_range
+            .map(|(low, high)| (low / size, high / size));
         self.variation.lower_bound = self.variation.lower_bound.map(|bound| bound / size);
         for deviation in &mut self.variation.deviations {
             *deviation /= size;

@@ -30,6 +30,8 @@ pub struct TrialVariation {
     pub(crate) event_weight: f64,
     /// For means: how much rare, large values may add, although no trial drew one.
     pub(crate) unseen_tail: f64,
+    /// The lowest and highest value that the error of an approximate model allows.
+    pub(crate) model_range: Option<(f64, f64)>,
     /// For means: the trials without any value. Their deviation of 0 is no sign of agreement.
     pub(crate) empty_trials: usize,
     /// For quantiles of histograms: their interval, which is not symmetric.
@@ -63,6 +65,17 @@ impl TrialVariation {
     /// The confidence interval around `value`; `None` if the trials do not allow one. No measured
     /// quantity is negative, so the interval is cut off at 0.
     pub(crate) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
+        self.sampling_interval(value, confidence)
+            .map(|interval| self.with_model_error(interval))
+    }
+
+    pub(crate) fn with_model_error(&self, (low, high): (f64, f64)) -> (f64, f64) {
+        self.model_range.map_or((low, high), |(lowest, highest)| {
+            (low.min(lowest), high.max(highest))
+        })
+    }
+
+    fn sampling_interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
         let adjusted_confidence = self.analyses.adjust(confidence);
         if self.is_exact {
             return Some((value, value));

@@ -165,7 +165,7 @@ fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     let busy = STORE
         .replace("250/s", "58/s")
         .replace("trials = 4", &format!("trials = {TRIALS}"))
-        + "[site.store]\nconcurrency = 2\n";
+        + "[site.store]\nat = 'replicas'\nconcurrency = 2\n";
     let simulated = simulated("pgbench.log", &log(&samples), &busy);
 
     for (stat, percent, tolerance) in [("p50", 50, 0.05), ("p99", 99, 0.2)] {

@@ -307,6 +307,10 @@ impl<'a> CaseMetrics<'a> {
         }
         if let Some(queue) = &self.summary.unknown_queue
             && queue.affects(selection.metric)
+            && !self
+                .summary
+                .of_metric(selection.metric.name)
+                .any(|row| row.measure() == selection.metric)
         {
             return vec![Err(Missing::Untested(Lack::Queue))];
         }

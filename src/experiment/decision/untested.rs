@@ -23,6 +23,14 @@ pub(super) fn lack(
         return None;
     }
 
+    if metrics
+        .summary()
+        .unknown_queue
+        .as_ref()
+        .is_some_and(|queue| queue.affects(metric))
+    {
+        return Some(Lack::Queue);
+    }
     if let Some(namespace) = namespace_of(value, metrics)
         && metric.name == MetricName::Staleness
         && has_unread_caches(namespace, metrics)

@@ -168,7 +168,7 @@ fn calm_stage(
         };
     }
 
-    // Origin load can take minutes to settle, which must not dilute the initial errors.
+    // Origin load can take minutes to settle, which must not dilute the initial damage.
     if !is_settled && error_time > Duration::ZERO && elapsed >= error_time {
         return Stage::Recovery;
     }
@@ -235,6 +235,16 @@ impl<'a> PhaseTrials<'a> {
         };
 
         let case = self.whole.case;
+        let end = self.bins.last().map(|&bin| self.grid.bin_times(bin).end);
+        let is_unsampled = case
+            .sample
+            .as_ref()
+            .is_some_and(|plan| end <= Some(plan.unsampled_until));
+        let sample = if is_unsampled {
+            sample.unweighted()
+        } else {
+            sample
+        };
         sample
             .during(self.seconds() / case.duration.since(case.warmup).as_secs_f64())
             .in_stage(phase.stage)

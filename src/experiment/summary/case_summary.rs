@@ -17,6 +17,7 @@ use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
+use crate::summary::sampled_queues::{cover_model_error, remove_unknown};
 use crate::trials::CaseTrials;
 
 /// The estimates of one case.
@@ -98,15 +99,21 @@ impl CaseSummary {
         failure_metrics: &FailureMetrics,
         detail: Detail,
     ) -> CaseSummary {
-        let mut rows = case_rows(outcome, phases, failure_metrics, detail);
-        let (per_incident, outages) = match detail {
-            Detail::Full => incidents::rows(outcome, phases),
-            Detail::Overall => Default::default(),
+        let analyze = |trials: &CaseTrials| {
+            let mut rows = case_rows(trials, phases, failure_metrics, detail);
+            let (per_incident, outages) = match detail {
+                Detail::Full => incidents::rows(trials, phases),
+                Detail::Overall => Default::default(),
+            };
+            rows.extend(per_incident);
+            (rows, outages)
         };
-        rows.extend(per_incident);
+
+        let (mut rows, outages) = analyze(outcome);
         rows.sort_by_key(|row| row.scope().phase().is_some());
-        if let Some(queue) = outcome.unknown_queue() {
-            rows.retain(|row| !queue.affects(row.measure()));
+        match outcome.unknown_queue() {
+            Some(queue) => remove_unknown(&mut rows, outcome.case, queue),
+            None => cover_model_error(&mut rows, outcome, |trials| analyze(trials).0),
         }
         cover_unseen_tails(&mut rows, outcome.case);
         finish_intervals(&mut rows, outcome);

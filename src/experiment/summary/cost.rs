@@ -157,7 +157,7 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
     for (item, item_price) in &price.parts {
         let quantity = billed_quantity(*item, case, namespace, tally) as f64;
         let per_month = match item {
-            CostItem::Servers => quantity * billed_servers(case, index, price),
+            CostItem::Machines => quantity * billed_machines(case, index, price),
             CostItem::Storage | CostItem::Base => quantity,
             _ => quantity * (MONTH / seconds),
         };
@@ -170,8 +170,8 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
                 CostItem::Reads | CostItem::Writes | CostItem::Deletes | CostItem::Storage => {
                     mean_factor(namespace, price)
                 }
-                // The quantity of servers is weighted already.
-                CostItem::Servers
+                // The quantity of machines is weighted already.
+                CostItem::Machines
                 | CostItem::OriginBytes
                 | CostItem::Egress
                 | CostItem::Transfer
@@ -183,58 +183,58 @@ fn bill(case: &Case, index: usize, tally: &NamespaceTally, seconds: f64) -> Bill
     bill
 }
 
-/// The servers at the replicas of the namespace at this position, each weighted by the factor of
-/// its region. Of namespaces that share servers and have the same price for them, only the first
+/// The machines at the replicas of the namespace at this position, each weighted by the factor of
+/// its region. Of namespaces that share machines and have the same price for them, only the first
 /// one pays.
-fn billed_servers(case: &Case, index: usize, price: &Price) -> f64 {
+fn billed_machines(case: &Case, index: usize, price: &Price) -> f64 {
     let mut paid = BTreeSet::new();
     for earlier in &case.namespaces[..index] {
         if let Some(earlier_price) = &earlier.price {
-            unpaid_servers(case, earlier, earlier_price, &mut paid);
+            unpaid_machines(case, earlier, earlier_price, &mut paid);
         }
     }
-    unpaid_servers(case, &case.namespaces[index], price, &mut paid)
+    unpaid_machines(case, &case.namespaces[index], price, &mut paid)
 }
 
-/// Servers that are billed together: a station, or the one server of replicas without any.
+/// Machines that are billed together: a station, or the one machine of replicas without any.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct BilledPool {
     at: LocationIx,
     station: Option<StationIx>,
-    /// The bits of the price of one server.
+    /// The bits of the price of one machine.
     price: u64,
 }
 
-/// The weighted servers of a namespace that are not `paid` yet. Adds them to that set.
-fn unpaid_servers(
+/// The weighted machines of a namespace that are not `paid` yet. Adds them to that set.
+fn unpaid_machines(
     case: &Case,
     namespace: &Namespace,
     price: &Price,
     paid: &mut BTreeSet<BilledPool>,
 ) -> f64 {
-    let mut servers = 0.0;
+    let mut machines = 0.0;
     for replica in namespace.placement.replicas() {
         let at = namespace.placement.at[replica];
         let mut pay = |station, count: u32| {
             let pool = BilledPool {
                 at,
                 station,
-                price: price.of_server_at(replica).to_bits(),
+                price: price.machine_price(replica).to_bits(),
             };
             if paid.insert(pool) {
-                servers += f64::from(count) * price.factor_of(replica);
+                machines += f64::from(count) * price.factor_of(replica);
             }
         };
 
-        let stations = case.servers_of_replica(namespace, at);
+        let stations = case.replica_stations(namespace, at);
         if stations.is_empty() {
             pay(None, 1);
         }
-        for (station, count) in stations {
-            pay(Some(station), count);
+        for station in stations {
+            pay(Some(station), case.stations[station].sharding.machines);
         }
     }
-    servers
+    machines
 }
 
 /// The mean factor of the regions of the replicas.
@@ -304,7 +304,7 @@ fn billed_quantity(
         CostItem::Egress => tally.answered_bytes,
         CostItem::Transfer => tally.written_bytes * other_regions(case, namespace),
         CostItem::Storage => tally.stored_bytes,
-        CostItem::Servers | CostItem::Base => 1,
+        CostItem::Machines | CostItem::Base => 1,
     }
 }
 

@@ -15,6 +15,7 @@ mod incidents;
 mod overload;
 mod routing;
 mod row;
+mod sampled_queues;
 mod scope_table;
 mod servers;
 mod sessions;

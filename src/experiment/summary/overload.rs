@@ -4,6 +4,7 @@
 
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::{MetricKey, MetricName, Phase, Reach, Resource, Stage};
+use edgelag_plan::offered_load::{FULL_LOAD, estimate_loads};
 
 use super::utilization::LoadSeries;
 use crate::incidents::phases::Phases;
@@ -109,11 +110,33 @@ fn excess_demand(
 ) -> Option<f64> {
     let series = LoadSeries::new(trials, &phases.grid, station, bins);
     let is_growing = trials.case.stations[station].queue.is_none()
-        && is_growing(&series, trials.case.closed_loops().clients);
+        && (is_growing(&series, trials.case.closed_loops().clients)
+            || is_fully_loaded(trials, station, &series));
     if bins.is_empty() || !(is_growing || series.lower_bound(&series.all()) > 1.0) {
         return None;
     }
     Some(series.utilization(None)?.estimate.value)
+}
+
+/// Detects an offered load of exactly 100%, at which a queue has no steady state but grows too
+/// slowly for a trial to show it. The offered load is an estimate, so the trials must confirm it.
+fn is_fully_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
+    const MIN_DEMAND: f64 = 0.98;
+
+    let case = trials.case;
+    let measured = series.load(&series.all());
+    if case.has_incidents()
+        || measured.demand < MIN_DEMAND * measured.length
+        || measured.queued < measured.length
+    {
+        return false;
+    }
+
+    let capacity = case
+        .queue_size(Resource::Servers(station))
+        .total_concurrency();
+    let offered = estimate_loads(case).stations[station].uncached / capacity;
+    (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered)
 }
 
 /// Detects a demand so close to capacity that only its queue gives it away. The `waiting_clients`

@@ -172,16 +172,17 @@ fn highest(levels: impl Iterator<Item = Option<Estimate>>) -> Option<Estimate> {
     levels.flatten().max_by(|a, b| a.value.total_cmp(&b.value))
 }
 
-/// Returns each trial's mean queue length in `bins`, as one observation.
+/// Returns each trial's mean queue length per machine in `bins`, as one observation.
 fn queue_lengths(
     trials: &CaseTrials,
     grid: &TimeGrid,
     station: StationIx,
     bins: &[usize],
 ) -> Vec<(f64, u64)> {
+    let machines = f64::from(trials.case.stations[station].sharding.machines);
     let nanos: u64 = bins.iter().map(|&bin| grid.bin_width(bin).as_nanos()).sum();
     per_trial(&trials.station_tallies(station), |tally| {
         let queued: f64 = bins.iter().map(|&bin| tally.bins[bin].queued as f64).sum();
-        (queued / nanos as f64, 1)
+        (queued / machines / nanos as f64, 1)
     })
 }

@@ -44,6 +44,7 @@ pub(super) struct Load {
     pub(super) busy: f64,
     /// Per server.
     pub(super) demand: f64,
+    /// Per machine.
     pub(super) queued: f64,
     /// Per server.
     background: f64,
@@ -75,7 +76,9 @@ impl<'a> LoadSeries<'a> {
         bins: &'a [usize],
     ) -> LoadSeries<'a> {
         let tallies = trials.station_tallies(station);
-        let servers = f64::from(trials.case.stations[station].concurrency.unwrap_or(1));
+        let spec = &trials.case.stations[station];
+        let machines = f64::from(spec.sharding.machines);
+        let servers = machines * f64::from(spec.concurrency.unwrap_or(1));
         let count = tallies.len() as f64;
 
         let mut sum = Load::default();
@@ -91,7 +94,7 @@ impl<'a> LoadSeries<'a> {
                 sum.busy += load.busy as f64 / servers / count;
                 sum.demand += load.demand as f64 / servers / count;
                 sum.background += load.background as f64 / servers / count;
-                sum.queued += load.queued as f64 / count;
+                sum.queued += load.queued as f64 / machines / count;
             }
             prefix_sums.push(sum);
         }

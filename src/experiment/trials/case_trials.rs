@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use edgelag_base::{Duration, StationIx};
-use edgelag_model::case::{Case, UnknownQueue};
+use edgelag_model::case::{Case, QueueBias, UnknownQueue};
 use edgelag_plan::affordable_trials;
 use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationTally, NamespaceTally, Observations, StationTally};
@@ -104,6 +104,22 @@ impl<'a> CaseTrials<'a> {
             fingerprint = fingerprint.rotate_left(1) ^ trial.fingerprint;
         }
         fingerprint
+    }
+
+    /// Returns the trials whose sampled queues have this bias.
+    pub(crate) fn with_bias(&self, bias: QueueBias) -> CaseTrials<'a> {
+        let (numbers, trials) = self
+            .numbers
+            .iter()
+            .zip(&self.trials)
+            .filter(|&(&number, _)| QueueBias::for_trial(number) == bias)
+            .map(|(&number, trial)| (number, trial.clone()))
+            .unzip();
+        CaseTrials {
+            trials,
+            numbers,
+            ..*self
+        }
     }
 
     /// Each trial alone.

@@ -240,6 +240,14 @@ impl EffectiveSample {
         }
     }
 
+    /// Adapts the sample to a time in which all traffic is simulated.
+    pub(crate) fn unweighted(self) -> EffectiveSample {
+        EffectiveSample {
+            weights: TypicalWeights::ONE,
+            ..self
+        }
+    }
+
     /// The effective sample of operations other than reads.
     pub(crate) fn of_op(self, op: OpLabel) -> EffectiveSample {
         EffectiveSample { op, ..self }

@@ -61,7 +61,7 @@ fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Wri
     if used.is_empty() {
         writer.line("");
     } else {
-        begin_site(location, writer);
+        begin_table(location, writer);
     }
     used.sort_by_key(|(candidate, _)| candidate.times.of.operation);
     for (candidate, assignments) in used {
@@ -79,18 +79,15 @@ fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Wri
     }
 }
 
-fn begin_site(location: Option<&str>, writer: &mut Writer) {
-    writer.begin_table("site", location.unwrap_or("store"));
-    writer.line(format!(
-        "at = {}",
-        toml_string(location.unwrap_or("replicas"))
-    ));
-    writer.line(
-        "concurrency = 1_000    # so requests do not wait; set the real number to see queues",
-    );
-    if let Some(location) = location {
-        writer.uses_location(location);
-    }
+fn begin_table(location: Option<&str>, writer: &mut Writer) {
+    let Some(location) = location else {
+        writer.begin_table("namespace", "store");
+        return;
+    };
+
+    writer.begin_table("site", location);
+    writer.line(format!("at = {}", toml_string(location)));
+    writer.uses_location(location);
 }
 
 impl Candidate<'_> {

@@ -60,9 +60,9 @@ pub use namespace::{Adjustable, CacheGroup, Namespace, SystemLimits, UpperTier, 
 pub use population::{FlashCrowd, Population, PopulationKeys, Stream};
 pub use rounds::Rounds;
 pub use sample::{
-    Band, Chooser, ItemStrata, Load, LossyPurge, QueueModel, QueueRules, Ranking, RareWrites,
-    Reach, Resource, Sample, SampledNamespace, SampledPeriod, SamplingObstacle, TypicalWeights,
-    UnknownQueue, WeightMeans, chance_of_any,
+    Band, Chooser, ItemStrata, Load, LossyPurge, QueueBias, QueueModel, QueueRules, QueueSize,
+    Ranking, RareWrites, Reach, Resource, Sample, SampledNamespace, SampledPeriod,
+    SamplingObstacle, TypicalWeights, UnknownQueue, WeightMeans, chance_of_any,
 };
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};

@@ -95,10 +95,10 @@ impl Namespace {
                 .any(|tier| tier.lifetimes().poll_interval.is_some())
     }
 
-    /// Whether its bill has the servers of its replicas.
-    pub fn pays_for_servers(&self) -> bool {
+    /// Whether its bill has the machines of its replicas.
+    pub fn pays_for_machines(&self) -> bool {
         let price = self.price.as_ref();
-        price.is_some_and(|price| price.charges(CostItem::Servers))
+        price.is_some_and(|price| price.charges(CostItem::Machines))
     }
 
     /// What customers can change, if a vendor runs its store; `None` if everything can be changed.

@@ -50,7 +50,11 @@ pub(super) enum Need {
 /// Why the requests to a queue are not a Poisson process that is independent of the queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Disturbance {
-    /// Their rate varies, or one follows another. A queue with spare servers doesn't notice.
+    /// Their rate changes, but they remain independent. Sampled servers follow that.
+    Variation,
+    /// Like `Variation`, but by an amount that only a simulation reveals.
+    Surges,
+    /// One follows another. A queue with spare servers doesn't notice.
     Irregularity,
     /// Long waits cause further requests. A queue with spare servers has none.
     Feedback,
@@ -69,7 +73,7 @@ pub(super) struct Needs {
     /// One bit for each [`Dependence`].
     dependences: u64,
     /// For each [`Disturbance`], the first feature that causes it, in words that follow "with".
-    disturbances: [Option<&'static str>; 3],
+    disturbances: [Option<&'static str>; 5],
 }
 
 impl Needs {
@@ -88,9 +92,13 @@ impl Needs {
         self.disturbances[disturbance as usize].is_some()
     }
 
-    /// The feature behind the last [`Disturbance`] that applies.
-    pub(super) fn worst_disturbance(self) -> Option<&'static str> {
-        self.disturbances.into_iter().flatten().next_back()
+    /// Returns the feature behind the last [`Disturbance`] that applies, from `mildest` on.
+    pub(super) fn worst_disturbance(self, mildest: Disturbance) -> Option<&'static str> {
+        self.disturbances
+            .into_iter()
+            .skip(mildest as usize)
+            .flatten()
+            .next_back()
     }
 
     fn disturb(&mut self, disturbance: Disturbance, feature: &'static str) {
@@ -227,7 +235,7 @@ impl Needs {
         }
         // Replicas catch up and caches refill when it ends.
         if !matches!(schedule, Schedule::Always) {
-            needs.disturb(Bursts, "faults");
+            needs.disturb(Disturbance::Surges, "faults");
         }
         if effect.loses_disk() {
             needs.depend_on(Dependence::LostDisks);
@@ -306,7 +314,7 @@ impl Needs {
             needs.disturb(Feedback, "compare-and-set");
         }
         if *begins == Time::ZERO && namespace.has_caches() {
-            needs.disturb(Bursts, "caches that start empty");
+            needs.disturb(Disturbance::Surges, "caches that start empty");
         }
 
         if *may_fail {
@@ -693,7 +701,7 @@ impl Needs {
             ArrivalProcess::Closed { .. } => needs.disturb(Feedback, "closed loops"),
             ArrivalProcess::Every(_) => needs.disturb(Irregularity, "periodic requests"),
             ArrivalProcess::Daily { .. } | ArrivalProcess::Peak { .. } => {
-                needs.disturb(Irregularity, "changing traffic");
+                needs.disturb(Disturbance::Variation, "changing traffic");
             }
         }
 
@@ -781,7 +789,7 @@ impl Needs {
         } = retries;
 
         let mut needs = Needs::default();
-        needs.disturb(Feedback, "retries");
+        needs.disturb(Disturbance::Variation, "retries");
 
         // All operations of a location share the budget.
         if budget.is_some() {

@@ -31,7 +31,7 @@ impl Case {
     /// Returns the hour with the most traffic, once for each measured day.
     ///
     /// The list is empty without a daily curve, or if the trial measures no more than an hour.
-    pub(super) fn busiest_hour(&self) -> Vec<Range<Time>> {
+    pub fn busiest_hour(&self) -> Vec<Range<Time>> {
         const STEPS_PER_HOUR: usize = 4;
         const STEP: Duration = Duration::from_nanos(HOUR.as_nanos() / STEPS_PER_HOUR as u64);
 
@@ -60,6 +60,13 @@ impl Case {
             .take_while(fits)
             .map(|start| start..start + HOUR)
             .collect()
+    }
+
+    /// Returns the factor by which a peak multiplies rates at `time`, or 1 outside of peaks.
+    pub fn peak_factor_at(&self, time: Time) -> f64 {
+        let ended = self.peaks.partition_point(|peak| peak.until <= time);
+        let active = self.peaks.get(ended).filter(|peak| peak.from <= time);
+        active.map_or(1.0, |peak| 1.0 + (peak.factor - 1.0) * peak.height(time))
     }
 
     /// The greatest factor by which a peak multiplies rates; 1 without peaks.

@@ -163,11 +163,14 @@ impl Case {
         found
     }
 
-    /// The stations whose servers are limited, each with their number.
+    /// Iterates over the stations that can queue, with their concurrency across all machines.
     pub fn limited_stations(&self) -> impl Iterator<Item = (StationIx, u32)> {
         let stations = self.stations.iter().enumerate();
         stations.filter_map(|(position, station)| {
-            Some((StationIx::from_position(position), station.concurrency?))
+            Some((
+                StationIx::from_position(position),
+                station.concurrency? * station.sharding.machines,
+            ))
         })
     }
 
@@ -186,24 +189,17 @@ impl Case {
         }
     }
 
-    /// The stations with limited servers that work for the replica of a namespace at a location,
-    /// each with their number. Without any, the replica answers any load.
-    pub fn servers_of_replica(
-        &self,
-        namespace: &Namespace,
-        at: LocationIx,
-    ) -> Vec<(StationIx, u32)> {
+    /// Returns the stations that limit the capacity of a namespace's replica, if any do.
+    pub fn replica_stations(&self, namespace: &Namespace, at: LocationIx) -> Vec<StationIx> {
         let role = ServerRole::Replicas;
-        let mut found = Vec::new();
-        for kind in role.kinds() {
-            if let Some(station) = namespace.station(role, kind, at)
-                && let Some(servers) = self.stations[station].concurrency
-            {
-                found.push((station, servers));
-            }
-        }
-        found.dedup();
-        found
+        let mut stations: Vec<StationIx> = role
+            .kinds()
+            .into_iter()
+            .filter_map(|kind| namespace.station(role, kind, at))
+            .collect();
+        stations.retain(|&station| self.stations[station].concurrency.is_some());
+        stations.dedup();
+        stations
     }
 
     /// The locations of the replicas or caches of a namespace, ascending. It has edge caches

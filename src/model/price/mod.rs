@@ -28,8 +28,8 @@ edgelag_base::named! {
         Transfer = "transfer",
         /// Stored bytes of values, per month.
         Storage = "storage",
-        /// The servers at the locations of the replicas, per month.
-        Servers = "servers",
+        /// The machines of the replicas, per month.
+        Machines = "machines",
         /// The fixed monthly price.
         Base = "base",
     }

@@ -37,9 +37,8 @@ pub struct PriceSpec {
     pub(crate) transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
     pub(crate) storage: Option<VolumePrice>,
-    /// Monthly price of each of a replica's `concurrency`. A replica without service times is billed as
-    /// one server.
-    pub server_per_month: Option<Money>,
+    /// Monthly price of each of a replica's `machines`, whatever its `concurrency`.
+    pub machine_per_month: Option<Money>,
     /// Fixed price per month, independent of use.
     pub(crate) base_per_month: Option<Money>,
 }
@@ -188,7 +187,7 @@ impl PriceSpec {
             CostItem::Egress => self.egress.clone().map(ItemPrice::from),
             CostItem::Transfer => self.transfer.clone().map(ItemPrice::from),
             CostItem::Storage => self.storage.clone().map(ItemPrice::from),
-            CostItem::Servers => self.server_per_month.map(ItemPrice::from),
+            CostItem::Machines => self.machine_per_month.map(ItemPrice::from),
             CostItem::Base => self.base_per_month.map(ItemPrice::from),
         }
     }

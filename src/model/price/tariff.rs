@@ -9,7 +9,7 @@ use super::CostItem;
 pub struct Price {
     /// The cost items that have a price, each once, in the order of [`CostItem::ALL`].
     pub parts: Vec<(CostItem, ItemPrice)>,
-    /// For each replica, the factor of its region: servers, requests and storage cost this multiple
+    /// For each replica, the factor of its region: machines, requests and storage cost this multiple
     /// of their price there. Empty if all regions cost the same.
     pub replica_factors: Vec<f64>,
 }
@@ -55,9 +55,9 @@ impl Price {
         factor.copied().unwrap_or(1.0)
     }
 
-    /// The monthly price of one server of a replica in US dollars; 0 if servers have no price.
-    pub fn of_server_at(&self, replica: ReplicaIx) -> f64 {
-        let price = self.price_of(CostItem::Servers);
+    /// The monthly price of one machine of a replica in US dollars; 0 if machines have no price.
+    pub fn machine_price(&self, replica: ReplicaIx) -> f64 {
+        let price = self.price_of(CostItem::Machines);
         price.map_or(0.0, |price| price.tariff.cost(self.factor_of(replica)))
     }
 
@@ -78,7 +78,7 @@ pub struct Tariff {
 }
 
 impl Tariff {
-    /// The cost in US dollars of a month's quantity: requests, bytes or servers.
+    /// The cost in US dollars of a month's quantity: requests, bytes or machines.
     pub fn cost(&self, quantity: f64) -> f64 {
         let billed = (quantity - self.included).max(0.0);
         billed / self.unit * self.dollars_per_unit

@@ -35,6 +35,16 @@ impl Policy {
         }
     }
 
+    /// Returns true if a replica stores only some of the keys.
+    pub(crate) fn splits_keys(&self, placement: &Placement) -> bool {
+        match &self.traits.copies {
+            Copies::Everywhere | Copies::Sloppy(_) | Copies::Except(_) => false,
+            Copies::Ring(_) | Copies::AtHome(_) => {
+                self.copies_per_key(placement) < placement.count()
+            }
+        }
+    }
+
     /// Whether a replica only votes, and stores no key.
     pub fn is_arbiter(&self, replica: ReplicaIx) -> bool {
         self.election()

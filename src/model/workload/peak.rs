@@ -55,7 +55,7 @@ impl Peak {
     }
 
     /// How far the traffic has risen at a time within the peak, from 0 to 1.
-    pub(super) fn height(&self, now: Time) -> f64 {
+    pub(crate) fn height(&self, now: Time) -> f64 {
         self.shape.height(now.since(self.from))
     }
 

@@ -1,5 +1,7 @@
 //! The popularity of keys: how operations are distributed over them.
 
+use std::ops::Range;
+
 use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -185,6 +187,13 @@ impl Popularity {
         }
     }
 
+    fn share_at_rank(&self, rank: u32) -> f64 {
+        match &self.distribution {
+            KeyDistribution::Latest { zipf, .. } => zipf.share(rank + 1),
+            _ => self.share(KeyId(rank), Time::ZERO),
+        }
+    }
+
     /// Subtracts `number` from the newest key at `now`, modulo the number of keys. If key 7 is the
     /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
     /// key into its age (7 − 5).
@@ -205,10 +214,12 @@ impl Popularity {
         if let KeyDistribution::HotSpot { hot_keys, .. } = self.distribution {
             steps.push(hot_keys);
         }
-        if let PopularitySpec::Zipf(exponent) = self.spec {
+        if let PopularitySpec::Zipf(exponent) | PopularitySpec::Latest { zipf: exponent, .. } =
+            self.spec
+        {
             let growth = pow(RATIO, 1.0 / exponent);
             let mut key = 0;
-            while key < self.count && self.share(KeyId(key), Time::ZERO) > NEGLIGIBLE {
+            while key < self.count && self.share_at_rank(key) > NEGLIGIBLE {
                 // Key k has the rank k + 1, so this is the first key beyond the grown rank.
                 key = (f64::from(key + 1) * growth) as u32;
                 steps.push(key);
@@ -216,6 +227,22 @@ impl Popularity {
         }
         steps.retain(|&key| key < self.count);
         steps
+    }
+
+    /// Approximates the mean of `value` over all requests. It's called with each range of similarly
+    /// popular ranks, and the fraction of requests that one key in that range gets.
+    pub fn mean_over_requests(&self, value: impl Fn(&Range<u32>, f64) -> f64) -> f64 {
+        let mut steps = self.steps();
+        steps.push(self.count);
+
+        let (mut sum, mut requests) = (0.0, 0.0);
+        for &[start, end] in steps.array_windows() {
+            let per_key = self.share_at_rank(u32::midpoint(start, end - 1));
+            let fraction = per_key * f64::from(end - start);
+            sum += fraction * value(&(start..end), per_key);
+            requests += fraction;
+        }
+        sum / requests
     }
 
     /// The expected number of distinct keys that this many operations access, if all begin within

@@ -13,8 +13,8 @@ pub(crate) mod queues;
 mod strata;
 mod weights;
 
-use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, Sample};
+use edgelag_base::{Duration, NamespaceIx, Time};
+use edgelag_model::case::{Case, IncidentKind, Population, Sample};
 use edgelag_model::hedge_delay::HedgeAfter;
 
 use capacities::Capacities;
@@ -22,6 +22,8 @@ use demand::{Demands, Group};
 use periods::{Calendar, Schedule};
 use strata::Allocation;
 
+use crate::sampling::queues::QueueForecast;
+use crate::start::cache_settling_time;
 use crate::tuning::{FEW_WRITES, LEAST_SAVING, OPERATIONS_OF_A_HEDGER, SAMPLED_OPERATIONS};
 
 /// The sample with which a trial does the work of about `operations`, or the smallest true one if
@@ -34,12 +36,14 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
         return None;
     }
 
+    let has_busy_queues = QueueForecast::new(case) == QueueForecast::Busy;
     let planner = Planner {
         case,
+        has_busy_queues,
         operations,
         demands: Demands::new(case),
         capacities: Capacities::new(case),
-        calendar: Calendar::new(case),
+        calendar: Calendar::new(case, has_busy_queues),
     };
 
     let mut plain = planner.sample(planner.longest_affordable_windows())?;
@@ -55,6 +59,7 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<Sample> {
     }
 
     oversample_rare_flows(case, &mut plain);
+    planner.cover_cold_start(&mut plain);
     Some(plain)
 }
 
@@ -102,6 +107,7 @@ pub(crate) fn least_operations(case: &Case, seconds: f64) -> f64 {
         &Capacities::new(case),
         &schedule,
         SAMPLED_OPERATIONS,
+        false,
     );
     allocation.least_work() + work_without_sample(case, seconds)
 }
@@ -113,6 +119,7 @@ struct Planner<'a> {
     demands: Demands<'a>,
     capacities: Capacities<'a>,
     calendar: Calendar,
+    has_busy_queues: bool,
 }
 
 impl Planner<'_> {
@@ -123,6 +130,7 @@ impl Planner<'_> {
             &self.capacities,
             schedule,
             self.operations,
+            self.has_busy_queues,
         )
     }
 
@@ -138,12 +146,48 @@ impl Planner<'_> {
         let affordable = self.affordable_work(&self.calendar.with_windows_of(shortest));
 
         let mut window = self.calendar.longest_window();
+        if self.has_busy_queues && (self.case.has_incidents() || self.case.has_daily_curve()) {
+            window = window.min(
+                self.calendar
+                    .window_for_dense_sample(self.time_for(self.operations)),
+            );
+        }
         loop {
             let schedule = self.calendar.with_windows_of(window);
             if window == shortest || self.allocation(&schedule).least_work() <= affordable {
                 return schedule;
             }
             window = shorter(window).max(shortest);
+        }
+    }
+
+    /// Returns the time in which all clients together start this many operations.
+    fn time_for(&self, operations: f64) -> Duration {
+        let rate: f64 = self
+            .case
+            .populations
+            .iter()
+            .map(Population::operations_per_second)
+            .sum();
+        Duration::from_nanos_f64(1e9 * operations / rate)
+    }
+
+    /// Simulates all traffic right after a cold start, if the keys outside the sample can then drop
+    /// out without a trace. They can't if they take up cache space or have to catch up.
+    fn cover_cold_start(&self, sample: &mut Sample) {
+        let case = self.case;
+        let is_cold = case
+            .timed_incidents()
+            .iter()
+            .any(|incident| incident.kind == IncidentKind::ColdStart);
+        let has_unlimited_caches = case
+            .namespace_indices()
+            .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
+        if is_cold && self.has_busy_queues && has_unlimited_caches && case.faults.is_empty() {
+            let operations = self.operations / 2.0;
+            sample.unsampled_until =
+                (Time::ZERO + self.time_for(operations)).min(sample.periods[0].times.end);
+            sample.operations += operations;
         }
     }
 
@@ -182,6 +226,10 @@ impl Planner<'_> {
 
         let margin = self.calendar.margin;
         let has_gaps = schedule.periods.iter().any(|period| period.weight > 1);
+        let fill_times = self
+            .case
+            .namespace_indices()
+            .map(|index| cache_settling_time(self.case, index));
         let mut sample = Sample {
             fills_caches: !has_gaps || self.capacities.fill_within(margin),
             items: allocation.strata_at(density),
@@ -191,6 +239,8 @@ impl Planner<'_> {
             writes_in_flight: margin::writes_in_flight(self.case),
             rare_flows: Vec::new(),
             margin,
+            cache_fill_time: fill_times.max().unwrap_or_default(),
+            unsampled_until: Time::MIN,
             operations: work,
             weights: Vec::new(),
         };

@@ -6,6 +6,8 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, RareWrites, SLICES, SampledPeriod, Timing, slice_width};
 
 use super::margin::{aftermath, margin, writes_in_flight};
+use crate::situations::peak_utilization;
+use crate::start::backlog_factor;
 use crate::tuning::{LONGEST_DAILY_PERIOD, MARGINS_TO_RECOVER};
 
 /// Which parts of the duration of a case are calm.
@@ -37,7 +39,7 @@ pub(super) struct Schedule {
 }
 
 impl Calendar {
-    pub(super) fn new(case: &Case) -> Calendar {
+    pub(super) fn new(case: &Case, has_busy_queues: bool) -> Calendar {
         let margin = margin(case);
         let eventful = eventful_times(case, margin);
         let start_of = |slice| start_of_slice(case.duration, slice);
@@ -48,6 +50,17 @@ impl Calendar {
             .flat_map(|it| &it.streams)
             .any(|stream| stream.process.follows_day());
 
+        // Queues are judged in the busiest hour, so that gets a window of its own.
+        let busiest_hours = if has_busy_queues {
+            case.busiest_hour()
+        } else {
+            Vec::new()
+        };
+        let is_busiest = |slice: usize| {
+            let middle = start_of(slice) + slice_width(case.duration).half();
+            busiest_hours.iter().any(|hour| hour.contains(&middle))
+        };
+
         let mut periods: Vec<UnweightedPeriod> = Vec::new();
         for slice in 0..SLICES {
             let times = start_of(slice)..start_of(slice + 1);
@@ -56,6 +69,7 @@ impl Calendar {
 
             if let Some(last) = periods.last_mut()
                 && last.is_calm == is_calm
+                && is_busiest(last.slices.start) == is_busiest(slice)
                 && !(follows_day && times.end.since(last.times.start) > LONGEST_DAILY_PERIOD)
             {
                 last.slices.end = slice + 1;
@@ -86,6 +100,19 @@ impl Calendar {
     pub(super) fn longest_window(&self) -> Duration {
         let lengths = self.periods.iter().map(UnweightedPeriod::length);
         lengths.fold(self.shortest_window(), Duration::max)
+    }
+
+    /// Returns a window that leaves most operations to the incidents, and in which a daily curve is
+    /// flat. The windows add up to at least `min_total`.
+    pub(super) fn window_for_dense_sample(&self, min_total: Duration) -> Duration {
+        let (calm, eventful): (Vec<_>, Vec<_>) =
+            self.periods.iter().partition(|period| period.is_calm);
+        let eventful_nanos: u64 = eventful
+            .iter()
+            .map(|period| period.length().as_nanos())
+            .sum();
+        let total = (eventful_nanos / 3).max(min_total.as_nanos());
+        Duration::from_nanos(total / calm.len().max(1) as u64).max(self.shortest_window())
     }
 
     /// The periods, if each calm one is measured for at least `window`.
@@ -192,14 +219,18 @@ fn eventful_times(case: &Case, margin: Duration) -> Vec<Range<Time>> {
         eventful.push(Time::ZERO..Time::ZERO + recovery);
     }
 
+    // What has piled up can take as long to clear as it took to arise, and an overload far longer.
+    let excess = peak_utilization(case) - 1.0;
+    let drain_factor = 1.0 + backlog_factor(case, |_| excess);
     for incident in case.incidents() {
         let Timing::Fixed(periods) = incident.timing else {
             return vec![always];
         };
         for period in periods {
-            // What has piled up can take as long to clear as it took to arise.
-            let length = period.end.since(period.start);
-            eventful.push(period.start..period.end + recovery.max(length));
+            let drain_time = Duration::from_nanos_f64(
+                1e9 * drain_factor * period.end.since(period.start).as_secs_f64(),
+            );
+            eventful.push(period.start..period.end + recovery.max(drain_time));
         }
     }
 

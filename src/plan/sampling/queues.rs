@@ -3,36 +3,73 @@
 
 use edgelag_base::Bandwidth;
 use edgelag_model::case::{Case, Load, Population, QueueModel, QueueRules, Resource};
+use edgelag_model::faults::FaultEffect;
 
 use crate::offered_load::{OfferedLoads, estimate_loads};
+use crate::situations::peak_loads;
 use crate::tuning::SAMPLED_OPERATIONS;
 
 /// The estimated loads are lower bounds, so they are raised by this factor.
 const HEADROOM: f64 = 1.25;
 
-/// Whether all queues, links and quotas are on the allow-list at their estimated loads.
-pub(crate) fn queues_look_known(case: &Case) -> bool {
-    let resources = case.resources();
-    if resources.is_empty() {
-        return true;
-    }
+/// The most demanding [`QueueModel`] that a case is expected to need.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum QueueForecast {
+    Quiet,
+    Busy,
+    Unknown,
+}
 
-    let rules = QueueRules::new(case);
-    let loads = estimate_loads(case);
-    // Unequal weights about double the error of a count.
-    let error = 2.0 * (resources.len() as f64 / SAMPLED_OPERATIONS).sqrt();
-    resources.into_iter().all(|resource| {
-        let load = estimated_load(case, &loads, resource, error);
-        !matches!(rules.model(resource, load), QueueModel::Unknown(_))
-    })
+impl QueueForecast {
+    pub(crate) fn new(case: &Case) -> QueueForecast {
+        let resources = case.resources();
+        if resources.is_empty() {
+            return QueueForecast::Quiet;
+        }
+
+        let rules = QueueRules::new(case);
+        let loads = estimate_loads(case);
+        let peaks = peak_loads(case);
+        let may_lose_caches = case.starts_cold
+            || case
+                .faults
+                .iter()
+                .any(|fault| matches!(fault.effect, FaultEffect::Site { .. }));
+        // Unequal weights about double the error of a count.
+        let error = 2.0 * (resources.len() as f64 / SAMPLED_OPERATIONS).sqrt();
+
+        let forecast = |resource| {
+            let mut load = estimated_load(case, &loads, resource, error);
+            if let Resource::Servers(station) = resource {
+                let cold = if may_lose_caches {
+                    loads.stations[station].cold
+                } else {
+                    0.0
+                };
+                load.peak_busy = HEADROOM * peaks[station].max(cold)
+                    / f64::from(case.stations[station].sharding.machines);
+            }
+            match rules.model(resource, load) {
+                QueueModel::Quiet => QueueForecast::Quiet,
+                QueueModel::Busy => QueueForecast::Busy,
+                QueueModel::Unknown(_) => QueueForecast::Unknown,
+            }
+        };
+        resources
+            .into_iter()
+            .map(forecast)
+            .fold(QueueForecast::Quiet, QueueForecast::max)
+    }
 }
 
 fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: f64) -> Load {
     let (busy, mean_service) = match resource {
         Resource::Servers(station) => {
-            // The first kind of work is the most frequent one.
-            let mut means = case.stations[station].mean_service.into_iter().flatten();
-            (loads.stations[station].least_work(), means.next())
+            let spec = &case.stations[station];
+            (
+                loads.stations[station].least_work() / f64::from(spec.sharding.machines),
+                Some(spec.typical_service()),
+            )
         }
         Resource::Link(at) => {
             let bandwidth = case
@@ -51,7 +88,7 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
     Load {
         // A load behind several caches is estimated as zero, but is no less likely to be disturbed.
         busy: (HEADROOM * busy).max(f64::MIN_POSITIVE),
-        busy_in_incident: 0.0,
+        peak_busy: 0.0,
         // As if service times were exponential.
         service: 2.0 * mean_service.unwrap_or(0.0),
         error,

@@ -9,7 +9,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
-use edgelag_model::case::{Band, Case, Chooser, ItemStrata, Ranking, Sample, SampledNamespace};
+use edgelag_model::case::{
+    Band, Case, Chooser, ItemStrata, Population, Ranking, Sample, SampledNamespace,
+};
+use edgelag_model::station::ServiceKind;
 
 use super::capacities::Capacities;
 use super::demand::{Demands, Group, OrderedDemands, Rates};
@@ -65,6 +68,7 @@ impl Allocation {
         capacities: &Capacities,
         schedule: &Schedule,
         operations: f64,
+        has_busy_queues: bool,
     ) -> Allocation {
         let stores = Store::from_case(case, schedule);
 
@@ -74,6 +78,13 @@ impl Allocation {
             .map(|&it| f64::from(demands.groups[it].item_count));
         let share_of_a_key = SHARE_OF_A_HOT_KEY.max(SHARE_OF_ALL_KEYS / item_counts.sum::<f64>());
         let affordable_reads = share_of_a_key * operations / schedule.simulated_seconds;
+
+        let rate: f64 = case
+            .populations
+            .iter()
+            .map(Population::operations_per_second)
+            .sum();
+        let mean_weight = (WORK_OF_A_FETCH * rate * schedule.simulated_seconds / operations) as u32;
 
         let mut namespaces = Vec::new();
         let mut widest = vec![u32::MAX; demands.groups.len()];
@@ -92,6 +103,11 @@ impl Allocation {
                 items,
                 keys_per_item: case.namespaces[index].catalog.count() as u32 / item_count,
                 thinned_reads: affordable_reads.max(store.least_thinned_reads(least)),
+                max_thinning: if has_busy_queues && queues_every_read(case, index) {
+                    mean_weight.max(1)
+                } else {
+                    u32::MAX
+                },
                 least_reads_of_a_cache: least,
             });
         }
@@ -232,7 +248,10 @@ impl ItemCost {
         }
 
         let fetches = store.fetches_per_second(rates);
-        let thinned = rates.thinnable_reads.min(sampled.thinned_reads + fetches);
+        let thinned = rates
+            .thinnable_reads
+            .min(sampled.thinned_reads + fetches)
+            .max(rates.thinnable_reads / f64::from(sampled.max_thinning));
         let reads = thinned + rates.other_reads;
         let work_of_reads = if store.caches > 0.0 {
             reads + WORK_OF_A_FETCH * fetches
@@ -325,4 +344,14 @@ fn least_reads_per_second(case: &Case, capacities: &Capacities, namespace: Names
     let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);
     let until_idle = sliding_ttl.map_or(f64::INFINITY, Duration::as_secs_f64);
     READS_TO_STAY_CACHED / until_idle.min(capacities.seconds_to_use(namespace))
+}
+
+/// Returns true if even the reads that thinning skips would queue.
+fn queues_every_read(case: &Case, index: NamespaceIx) -> bool {
+    case.limited_stations().any(|(station, _)| {
+        let station = &case.stations[station];
+        station.serves(index)
+            && (!case.namespaces[index].has_caches()
+                || station.service.of(ServiceKind::Hit).is_some())
+    })
 }

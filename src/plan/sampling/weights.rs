@@ -47,7 +47,9 @@ pub(super) fn typical_weights(demands: &Demands, sample: &Sample) -> Vec<Typical
                 for (index, rates) in group.own_rates_at(ranking.shuffled_by, middle) {
                     let sampled = &sample.namespaces[index];
                     let of_a_key = rates.thinnable_reads / f64::from(sampled.keys_per_item);
-                    let thinning = (of_a_key / sampled.thinned_reads).floor().max(1.0);
+                    let thinning = (of_a_key / sampled.thinned_reads)
+                        .floor()
+                        .clamp(1.0, f64::from(sampled.max_thinning));
 
                     // The quiet window of a split key counts for nearly both.
                     let rare = sample.rare_writes;

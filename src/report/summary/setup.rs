@@ -286,7 +286,7 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
 
 /// A phrase for each kind of pool that has a limited number of servers.
 fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
-    let mut counts: IndexMap<&str, Vec<u32>> = IndexMap::new();
+    let mut counts: IndexMap<(&str, u32), Vec<u32>> = IndexMap::new();
     for station in case.stations.iter().filter(|it| it.serves(index)) {
         let owner = match station.owner {
             StationOwner::Site => "location",
@@ -294,13 +294,19 @@ fn servers(case: &Case, index: NamespaceIx) -> Vec<String> {
             StationOwner::Namespace(_, ServerRole::Edge) => "edge cache",
             StationOwner::Namespace(_, ServerRole::Upper) => "upper cache",
         };
-        counts.entry(owner).or_default().extend(station.concurrency);
+        counts
+            .entry((owner, station.sharding.machines))
+            .or_default()
+            .extend(station.concurrency);
     }
 
-    let phrase = |(owner, counts): (&str, Vec<u32>)| {
+    let phrase = |((owner, machines), counts): ((&str, u32), Vec<u32>)| {
         let (fewest, most) = counts.into_iter().minmax().into_option()?;
         let count = range(&fewest.to_string(), &most.to_string());
-        Some(format!("{} per {owner}", counted(&count, "server")))
+        Some(match machines {
+            1 => format!("concurrency {count} per {owner}"),
+            _ => format!("{machines} machines per {owner}, each with concurrency {count}"),
+        })
     };
     counts.into_iter().filter_map(phrase).collect()
 }

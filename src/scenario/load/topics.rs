@@ -142,7 +142,12 @@ impl Topic {
     pub(super) fn for_other(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,
-            ["namespace", _, "concurrency" | "service" | "queue", ..]
+            [
+                "namespace",
+                _,
+                "machines" | "concurrency" | "service" | "queue",
+                ..,
+            ]
             | [
                 "namespace",
                 _,
@@ -160,7 +165,7 @@ impl Topic {
                 ..,
             ] => Topic::ReplicationRules,
             ["namespace", _, "quota", ..] => Topic::Quota,
-            ["namespace", _, "limits", ..] => Topic::Limits,
+            ["namespace", _, "limits" | "shardable", ..] => Topic::Limits,
             ["namespace", _, "price", ..] => Topic::Prices,
             _ => return None,
         };

@@ -117,6 +117,7 @@ pub(crate) fn resolve(
 
     let mut errors = Vec::new();
     check_stations(&case, file, &site_locations, &mut errors);
+    stations::check_machines(&case, file, &mut errors);
     check_capacities(&case, file, &site_locations, &mut errors);
     check_faults(&case, file, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);

@@ -2,6 +2,7 @@
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
+use edgelag_model::sharding::Sharding;
 use edgelag_model::station::{
     ServerRole, ServiceKind, ServiceSpec, ServiceTimes, StationOwner, StationSpec,
 };
@@ -13,6 +14,12 @@ use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, SourceRange};
 
 const MAX_CONCURRENCY: u32 = 1_000_000;
+
+/// The product with [`MAX_CONCURRENCY`] must fit in a `u32`.
+const MAX_MACHINES: u32 = 4_000;
+
+/// Bounds the memory for the queues of all replicas together.
+const MAX_TOTAL_MACHINES: u64 = 1_000_000;
 
 /// The values of `concurrency`, `service` and `queue`, as far as they are set.
 #[derive(Clone, Default)]
@@ -58,6 +65,7 @@ impl ServerSettings {
         StationSpec {
             at,
             owner,
+            sharding: Sharding::ONE_MACHINE,
             concurrency: self.concurrency,
             service: self.service.clone(),
             mean_service: ServiceKind::ALL.map(|kind| {
@@ -149,6 +157,7 @@ pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[Server
         let leader = namespace.policy.initial_leader();
         let primary = namespace.placement.at[leader.unwrap_or(ReplicaIx(0))];
 
+        let first_station = builder.stations.len();
         let mut tables = Vec::new();
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
@@ -160,6 +169,19 @@ pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[Server
             }
         }
         case.namespaces[index].stations = tables;
+
+        let machines = file
+            .namespace_at(index)
+            .machines
+            .value()
+            .copied()
+            .unwrap_or(1);
+        let sharding = Sharding::new(case, index, machines);
+        for station in &mut builder.stations[first_station..] {
+            if station.owner == StationOwner::Namespace(index, ServerRole::Replicas) {
+                station.sharding = sharding;
+            }
+        }
     }
     case.stations = builder.stations;
 }
@@ -213,12 +235,74 @@ impl StationBuilder<'_> {
 
 /// Checks the values of the server keys of a namespace and its tiers.
 pub(super) fn check_server_values(spec: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+    errors.extend(machine_count_error(spec));
     for role in ServerRole::ALL {
         let keys = ServerKeys::new(spec, role);
         check_concurrency(keys.concurrency, errors);
         if let Some(span) = keys.service_span {
             check_service(!keys.primary.or(&keys.service).is_empty(), span, errors);
         }
+    }
+}
+
+fn machine_count_error(spec: &NamespaceSpec) -> Option<Diagnostic> {
+    let machines = spec.machines.as_ref()?;
+    let count = *machines.get_ref();
+    if !(1..=MAX_MACHINES).contains(&count) {
+        let message = format!("`machines` is {count}; it must be from 1 to {MAX_MACHINES}");
+        return Some(Diagnostic::unlabeled(message, machines.span()));
+    }
+
+    (count > 1 && spec.shardable == Some(false)).then(|| {
+        Diagnostic::new_with_help(
+            "this system can't be sharded over `machines`; raise `concurrency` instead",
+            machines.span(),
+            "a larger machine serves more requests at once, and more `replicas` spread the reads",
+        )
+    })
+}
+
+/// Rejects `machines` unless every replica has queues of its own to split.
+pub(super) fn check_machines(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    let total: u64 = case
+        .stations
+        .iter()
+        .map(|station| u64::from(station.sharding.machines))
+        .sum();
+    for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
+        let Some(machines) = spec
+            .machines
+            .as_ref()
+            .filter(|machines| *machines.get_ref() > 1)
+        else {
+            continue;
+        };
+
+        let mut stations = namespace
+            .placement
+            .at
+            .iter()
+            .map(|&at| case.replica_stations(namespace, at));
+        let is_shared = |station: StationIx| case.stations[station].owner == StationOwner::Site;
+        let (message, help) = if stations.clone().flatten().any(is_shared) {
+            (
+                "`machines` can't split a site's shared capacity",
+                "move `service` from the site to the namespace",
+            )
+        } else if stations.any(|stations| stations.is_empty()) {
+            (
+                "`machines` has no effect without `concurrency` and `service`",
+                "describe one machine, such as concurrency = 8 and service = \"4ms\"",
+            )
+        } else if total > MAX_TOTAL_MACHINES {
+            (
+                "the scenario has more than a million machines",
+                "use fewer replicas or machines",
+            )
+        } else {
+            continue;
+        };
+        errors.push(Diagnostic::new_with_help(message, machines.span(), help));
     }
 }
 

@@ -41,10 +41,17 @@ pub(crate) struct NamespaceSpec {
     /// Service time of reads and writes at a replica, such as `"4ms"`, or a table with a time for
     /// each. None by default.
     pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
-    /// Number of concurrent requests per replica (threads or machines), 1 to 1,000,000. Requires
-    /// `service`. Unlimited by default, so that nothing queues.
+    /// Machines per replica, 1 to 4,000; default 1. Keys are hashed over them, and each machine has
+    /// its own queue. A 12-node cluster with three copies is 3 replicas of 4 machines. Requires
+    /// `concurrency`.
+    pub(crate) machines: Option<Spanned<u32>>,
+    /// Whether the system can split its keys over `machines`; default true. Presets such as
+    /// PostgreSQL and etcd set it to false.
+    pub(crate) shardable: Option<bool>,
+    /// Requests that one machine serves at once (threads, cores, or connections), 1 to 1,000,000.
+    /// Requires `service`. Unlimited by default, so that nothing queues.
     pub(crate) concurrency: Option<Spanned<u32>>,
-    /// Maximum number of queued requests at each replica. Further requests are rejected. Requires
+    /// Maximum number of queued requests at each machine. Further requests are rejected. Requires
     /// `concurrency`. Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Another namespace that feeds this one through a change stream. This namespace is then

@@ -204,6 +204,16 @@ impl<'a> IntoIterator for &'a Diagnostics {
 /// two names grows with the product of their lengths.
 const MAX_COMPARED_LENGTH: usize = 200;
 
+/// Common words for capacity, with the keys that they can mean. The first known key wins.
+const SYNONYMS: [(&str, &str); 6] = [
+    ("servers", "machines"),
+    ("nodes", "machines"),
+    ("shards", "machines"),
+    ("servers", "concurrency"),
+    ("threads", "concurrency"),
+    ("connections", "concurrency"),
+];
+
 /// The candidate most similar to a misspelt `name`, if any is similar enough. Of equally similar
 /// candidates, the first one wins.
 pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a str> {
@@ -211,7 +221,15 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
         return None;
     }
 
-    let name = name.to_lowercase();
+    let mut name = name.to_lowercase();
+    let is_known = |key: &str| candidates.iter().any(|candidate| candidate.as_ref() == key);
+    if let Some(&(_, key)) = SYNONYMS
+        .iter()
+        .find(|&&(word, key)| word == name && is_known(key))
+    {
+        key.clone_into(&mut name);
+    }
+
     candidates
         .iter()
         .map(C::as_ref)

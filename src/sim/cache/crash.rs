@@ -8,7 +8,7 @@ use super::CacheHandler;
 use super::tiers::{KeyOrder, served_location};
 use crate::event::Waiter;
 use crate::oracle::ResponseSource;
-use crate::server::station::CacheJob;
+use crate::server::task::CacheJob;
 
 impl CacheHandler<'_, '_> {
     /// Takes down the caches of some tiers at a location.

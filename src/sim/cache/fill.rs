@@ -12,7 +12,7 @@ use crate::effect::{Effect, FetchDelivery};
 use crate::event::{CacheEvent, CacheId, FetchId, Waiter};
 use crate::oracle::ResponseSource;
 use crate::priority;
-use crate::server::station::{CacheJob, Task};
+use crate::server::task::{CacheJob, Task};
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;

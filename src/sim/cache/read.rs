@@ -10,7 +10,7 @@ use crate::effect::{Effect, ReplicaRead};
 use crate::event::{CacheId, FetchId, OpId, Waiter};
 use crate::oracle::ResponseSource;
 use crate::priority;
-use crate::server::station::{CacheJob, Job, Submission, Task};
+use crate::server::task::{CacheJob, Job, Submission, Task};
 use crate::trace::{RequestTrace, StepKind};
 use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;

@@ -258,9 +258,18 @@ impl ArrivalStream {
         if let Some(sample) = &trial.sample {
             let SampledPart { process, mix } = SampledPart::from_stream(trial, population, stream);
             sampled_mix = mix;
+
+            let sampled_times = active.start.max(sample.plan.unsampled_until)..active.end;
+            if active.start < sampled_times.start {
+                periods.push(ArrivalTimes::new(
+                    &stream.process,
+                    rng_stream,
+                    active.start..sampled_times.start,
+                ));
+            }
             for (number, traffic) in (0..).zip(&sample.traffic) {
                 let rng_stream = rng_stream.named("sample").substream(number);
-                let times = traffic.within(&active);
+                let times = traffic.within(&sampled_times);
                 periods.push(ArrivalTimes::new(&process, rng_stream, times));
             }
         } else {
@@ -337,7 +346,9 @@ impl ArrivalStream {
             if !self.draw_times(count, batch) {
                 break;
             }
-            if let Some(mix) = self.sampled_mix {
+            if self.current.until <= trial.unsampled_until() {
+                self.draw_operations(trial, selection, batch);
+            } else if let Some(mix) = self.sampled_mix {
                 self.draw_sampled_operations(trial, &mix, batch);
             } else {
                 self.draw_operations(trial, selection, batch);

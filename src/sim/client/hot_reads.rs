@@ -226,18 +226,23 @@ impl Source {
         let active = trial.case.traffic_times(self.entry.namespace);
         let mut rng_stream = self.stream_of_draw();
 
-        for traffic in &trial.sample.as_ref()?.traffic {
+        let sample = trial.sample.as_ref()?;
+        let max_thinning = sample.plan.namespaces[self.entry.namespace].max_thinning;
+        for traffic in &sample.traffic {
             let Range { start, end } = traffic.within(&active);
             if end <= now {
                 continue;
             }
-            let start = start.max(now);
+            let start = start.max(now).max(sample.plan.unsampled_until);
             let passive_until = self.passive_until.clamp(start, end.max(start));
 
             // `as` turns NaN into 0, and saturates at the most that a `Request` can stand for.
             let thinning = (process.rate_at(start) * self.share / self.thinned_rate) as u32;
             for (times, thinning) in [
-                (start..passive_until, u64::from(thinning.max(1))),
+                (
+                    start..passive_until,
+                    u64::from(thinning.clamp(1, max_thinning)),
+                ),
                 (passive_until..end, 1),
             ] {
                 rng_stream = rng_stream.substream(0);

@@ -55,6 +55,7 @@ pub use routing::RoutingTally;
 pub use segmented::{Segmentable, Segmented};
 pub use sessions::{GuaranteeTally, SessionTally};
 pub use spread::{SpreadSample, SpreadWrite};
+pub(crate) use station::LoadWeight;
 pub use station::{LoadBin, StationTally};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
 pub use visibility::{StaleTimes, Thresholds, WeightSums};
@@ -84,7 +85,7 @@ pub struct Observations {
     pub faults: Vec<FaultPeriod>,
     /// The servers whose overload stopped the trial, which has then measured nothing.
     pub stopped_by: Option<String>,
-    /// The queue that a sample can't reproduce. No request has waited in it.
+    /// The queue that a sample can't reproduce.
     pub unknown_queue: Option<UnknownQueue>,
 }
 

@@ -1,5 +1,6 @@
 //! Measures the servers and the queue of a station.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -12,6 +13,8 @@ use edgelag_stats::{Histogram, Resolution};
 use super::{Merge, Segmentable, Segmented, merge_fields, weighted};
 
 /// A station's measurements after the warm-up. A segment has only the queue counts.
+///
+/// Load is counted as if every machine were like the busiest one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StationTally {
     /// Busy nanoseconds across all servers, including background work.
@@ -19,6 +22,7 @@ pub struct StationTally {
     /// The sum of squared service times, in square microseconds, which gives the variance of
     /// `busy`. In a sample, each term has its request's squared weight times its window's weight.
     pub busy_squares: u128,
+    /// The longest queue at any machine.
     pub most_queued: u64,
     /// Queue waits in nanoseconds, including zeros.
     pub waits: Histogram,
@@ -26,8 +30,19 @@ pub struct StationTally {
     pub refused: u64,
     /// The load in each bin of the [`TimeGrid`], including the warm-up.
     pub bins: Vec<LoadBin>,
+    /// The load by machine and bin, until the end of the trial shows which machine was the busiest.
+    #[serde(skip)]
+    by_machine: BTreeMap<(u32, usize), LoadBin>,
     #[serde(skip)]
     measured: Range<Time>,
+}
+
+/// How much a request counts toward the load bins.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LoadWeight {
+    pub(crate) factor: u64,
+    /// The request's machine, if any machine could turn out to be the busiest.
+    pub(crate) machine: Option<u32>,
 }
 
 /// A station's load during one bin, in nanoseconds summed over servers or requests.
@@ -79,7 +94,7 @@ impl Segmented<StationTally> {
     pub(crate) fn count_service(
         &mut self,
         times: Range<Time>,
-        weight: u64,
+        weight: LoadWeight,
         simultaneous: u64,
         is_background: bool,
     ) {
@@ -88,8 +103,8 @@ impl Segmented<StationTally> {
         let nanos = self.measured_nanos(&times);
         let squares = u128::from(nanos / NANOS_PER_MICRO)
             .pow(2)
-            .saturating_mul(weighted(simultaneous, weight));
-        self.total.busy += weighted(nanos, weight);
+            .saturating_mul(weighted(simultaneous, weight.factor));
+        self.total.busy += weighted(nanos, weight.factor);
         self.total.busy_squares = self.busy_squares.saturating_add(squares);
 
         self.add_to_bins(times, weight, |bin| {
@@ -102,31 +117,19 @@ impl Segmented<StationTally> {
     }
 
     /// Counts the service that an arriving request would get from an idle server.
-    pub(crate) fn count_demand(&mut self, times: Range<Time>, weight: u64) {
+    pub(crate) fn count_demand(&mut self, times: Range<Time>, weight: LoadWeight) {
         self.add_to_bins(times, weight, |bin| &mut bin.demand);
     }
 
-    /// Counts an interval during which `requests` were waiting.
-    pub(crate) fn count_queued(&mut self, requests: u64, times: Range<Time>) {
-        if requests == 0 {
-            return;
-        }
-
-        if self.measured_nanos(&times) > 0 {
-            self.record(times.start, |tally| {
-                tally.most_queued = tally.most_queued.max(requests);
-            });
-        }
-        self.add_to_bins(times, requests, |bin| &mut bin.queued);
+    /// Counts an interval in which requests with this total weight were waiting.
+    pub(crate) fn count_queued(&mut self, times: Range<Time>, weight: LoadWeight) {
+        self.add_to_bins(times, weight, |bin| &mut bin.queued);
     }
 
-    /// Counts a queue that has the same mean and maximum length throughout the trial.
-    pub(crate) fn count_steady_queue(&mut self, mean: f64, most: u64) {
-        for bin in 0..self.grid.bin_count() {
-            self.total.bins[bin].queued +=
-                (self.grid.bin_width(bin).as_nanos() as f64 * mean) as u128;
-            self.record(self.grid.bin_times(bin).start, |tally| {
-                tally.most_queued = most;
+    pub(crate) fn count_queue_length(&mut self, times: Range<Time>, length: u64) {
+        if self.measured_nanos(&times) > 0 {
+            self.record(times.start, |tally| {
+                tally.most_queued = tally.most_queued.max(length)
             });
         }
     }
@@ -151,24 +154,36 @@ impl Segmented<StationTally> {
     fn add_to_bins(
         &mut self,
         times: Range<Time>,
-        weight: u64,
+        weight: LoadWeight,
         counter: impl Fn(&mut LoadBin) -> &mut u128,
     ) {
         self.grid.for_each_overlap(times, |bin, nanos| {
-            *counter(&mut self.total.bins[bin]) += weighted(nanos, weight);
+            let load = match weight.machine {
+                Some(machine) => self.total.by_machine.entry((machine, bin)).or_default(),
+                None => &mut self.total.bins[bin],
+            };
+            *counter(load) += weighted(nanos, weight.factor);
         });
     }
 
-    /// Returns the mean number of busy servers in the bins that overlap `periods`.
-    pub(crate) fn mean_busy_servers(&self, periods: impl Iterator<Item = Range<Time>>) -> f64 {
-        let (mut busy, mut nanos) = (0, 0);
-        for period in periods {
-            self.grid.for_each_overlap(period, |bin, _| {
-                busy += self.bins[bin].busy + self.bins[bin].background;
-                nanos += u128::from(self.grid.bin_width(bin).as_nanos());
-            });
+    /// Fills the bins of each segment with the load of its busiest machine, if that was unknown.
+    pub(crate) fn keep_busiest_machines(&mut self) {
+        let by_machine = std::mem::take(&mut self.total.by_machine);
+        let mut demands: BTreeMap<Option<usize>, BTreeMap<u32, u128>> = BTreeMap::new();
+        for (&(machine, bin), load) in &by_machine {
+            let segment = demands.entry(self.grid.bin_segment(bin)).or_default();
+            *segment.entry(machine).or_default() += load.demand + load.queued;
         }
-        busy as f64 / nanos.max(1) as f64
+
+        for (bin, load) in self.total.bins.iter_mut().enumerate() {
+            let machines = demands
+                .get(&self.grid.bin_segment(bin))
+                .into_iter()
+                .flatten();
+            if let Some((&busiest, _)) = machines.max_by_key(|&(_, demand)| demand) {
+                *load = by_machine.get(&(busiest, bin)).copied().unwrap_or_default();
+            }
+        }
     }
 
     /// Spreads the load that a sampling window measured over the `period` that it represents.
@@ -208,6 +223,7 @@ impl Merge for StationTally {
             waits,
             refused,
             bins,
+            by_machine: _,
             measured: _,
         } = other;
         self.busy += busy;

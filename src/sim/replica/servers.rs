@@ -18,7 +18,7 @@ use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::{ExchangeId, Hold};
 use crate::message::Endpoints;
 use crate::priority;
-use crate::server::station::{Job, ReplicaJob, Submission, Task};
+use crate::server::task::{Job, ReplicaJob, Submission, Task};
 use crate::trial::sample::Copies;
 use crate::trial::streams::Purpose;
 
@@ -100,7 +100,7 @@ impl ReplicaHandler<'_, '_> {
             && self.group.spec.policy.orders_writes()
             && self.group.leader_of(replica) != Some(replica)
             && let Some(station) = self.group.spec.station(ServerRole::Replicas, task.work, at)
-            && self.stations.has_background_work(station)
+            && self.stations.has_background_work(station, task.copies.key)
         {
             let job = ReplicaJob::Deliver(self.exchanges.hold(id), node, message);
             self.group.being_stored.insert(write);

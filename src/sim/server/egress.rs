@@ -8,7 +8,6 @@ use crate::counters::{Segmented, weighted};
 use crate::faults::Dropped;
 use crate::message::Endpoints;
 use crate::requests::{Phase, Response, SentValue};
-use crate::server::demand::LinkDemand;
 use crate::server::station::Stations;
 use crate::trial::sample::Copies;
 
@@ -21,12 +20,6 @@ impl Stations<'_> {
     /// The bytes that each location has sent in the measured time.
     pub(crate) fn egress(&self) -> Vec<Segmented<u128>> {
         self.links.iter().map(|link| link.egress.clone()).collect()
-    }
-
-    /// Removes and returns the demand that each link has measured.
-    pub(crate) fn take_link_demands(&mut self) -> Vec<LinkDemand> {
-        let links = self.links.iter_mut();
-        links.map(|it| std::mem::take(&mut it.demand)).collect()
     }
 
     /// Sends a value from one location to another. Returns the time until the link has sent it,
@@ -86,14 +79,13 @@ impl Stations<'_> {
             thinning: value.thinning.into(),
         };
         if let Some(bandwidth) = case.bandwidth(from) {
-            let begins = if context.trial.full_load.is_some() {
-                link.take_sampled_value(context.trial, from, now, bytes, copies)
-            } else if now < case.queues_begin {
-                now
-            } else {
-                link.free.max(now)
-            };
-            link.free = begins + bandwidth.transmission_time(bytes);
+            link.enqueue(
+                context.trial,
+                now,
+                bandwidth.transmission_time(bytes),
+                copies,
+            );
+
             if let Some(faults) = &context.faults
                 && let Some(at) = faults.goes_down(from, now)
                 && at < link.free

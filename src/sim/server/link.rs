@@ -1,51 +1,53 @@
-//! The state of the outgoing link of a location.
+//! The state of a location's outgoing link.
 
-use edgelag_base::{Bytes, Duration, LocationIx, Time};
-use edgelag_model::case::Resource;
+use edgelag_base::{Duration, LocationIx, Time};
+use edgelag_model::case::{QueueRules, Resource};
 
 use crate::counters::Segmented;
-use crate::server::demand::LinkDemand;
+use crate::server::sampled_queue::{SampledQueue, Service};
 use crate::trial::Trial;
 use crate::trial::sample::Copies;
 
-/// The outgoing link of a location.
-pub(super) struct Link {
-    /// Time at which it has sent all values that it has accepted so far.
+pub(super) struct Link<'a> {
+    /// When it finishes sending the last value that it accepted.
     pub(super) free: Time,
     /// Bytes sent in the measured time.
     pub(super) egress: Segmented<u128>,
-    pub(super) demand: LinkDemand,
+    /// `None` unless the trial is sampled and the bandwidth is limited.
+    pub(super) sampled: Option<SampledQueue<'a>>,
 }
 
-impl Link {
-    pub(super) fn new(trial: &Trial) -> Link {
+impl<'a> Link<'a> {
+    /// Creates an idle link. Only sampled trials have `rules`.
+    pub(super) fn new(
+        trial: &'a Trial<'a>,
+        rules: Option<&QueueRules>,
+        at: LocationIx,
+    ) -> Link<'a> {
+        let rules = rules.filter(|_| trial.case.bandwidth(at).is_some());
         Link {
             free: Time::MIN,
             egress: Segmented::new(0, &trial.grid),
-            demand: LinkDemand::default(),
+            sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Link(at))),
         }
     }
 
-    /// Adds this many copies of a value to the demand on the link of a sampled trial. Returns when
-    /// the link begins to send it.
-    pub(super) fn take_sampled_value(
-        &mut self,
-        trial: &Trial,
-        at: LocationIx,
-        now: Time,
-        size: Bytes,
-        copies: Copies,
-    ) -> Time {
-        if trial.case.measures(now) {
-            let bits = size.as_u64().saturating_mul(8);
-            let weight = copies.weight(trial, now);
-            self.demand.sizes.record_times(bits, weight);
-            self.demand.bits.add(bits as f64 * weight as f64);
-        }
-
-        // Values have no random streams, but their times tell them apart.
-        let rng_stream = trial.rng_stream.substream(trial.streams.location(at));
-        let queue = trial.steady_queue(Resource::Link(at));
-        now + queue.map_or(Duration::ZERO, |queue| queue.draw_wait(now, rng_stream))
+    /// Accepts a value that takes this long to transmit.
+    pub(super) fn enqueue(&mut self, trial: &Trial, now: Time, time: Duration, copies: Copies) {
+        let start = if let Some(queue) = &mut self.sampled {
+            // Sizes within a factor of √2 share a class.
+            let class = (u128::from(time.as_nanos()).pow(2) + 1).ilog2() as usize;
+            let service = Service {
+                class,
+                mean: time.as_secs_f64(),
+                times: None,
+            };
+            now + queue.admit(now, service, copies).unwrap_or_default().wait
+        } else if now < trial.case.queues_begin {
+            now
+        } else {
+            self.free.max(now)
+        };
+        self.free = start + time;
     }
 }

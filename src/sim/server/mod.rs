@@ -1,6 +1,8 @@
 //! Servers and links of locations: queues, service times, bandwidth.
 
-pub(crate) mod demand;
 mod egress;
 pub(crate) mod link;
+mod pool;
+mod sampled_queue;
 pub(crate) mod station;
+pub(crate) mod task;

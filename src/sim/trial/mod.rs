@@ -3,7 +3,6 @@
 
 pub(crate) mod arrival;
 pub(crate) mod detours;
-pub(crate) mod full_load;
 pub(crate) mod initial_entries;
 mod item_writes;
 pub(crate) mod key_choice;
@@ -30,7 +29,6 @@ use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
 
 use crate::trial::detours::Detours;
-use crate::trial::full_load::FullLoad;
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
@@ -75,8 +73,6 @@ pub(crate) struct Trial<'a> {
     pub(crate) weight_without_sample: u64,
     /// How each population chooses among the keys of the sample; empty without one.
     pub(crate) sampled_keys: Vec<SampledKeys>,
-    /// `None` unless it is sampled, and its keys share servers, links or quotas.
-    pub(crate) full_load: Option<FullLoad>,
     /// The keys whose reads some population thins.
     hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
     /// By namespace.
@@ -125,7 +121,6 @@ impl<'a> Trial<'a> {
             .iter()
             .map(|namespace| ValueSizes::new(namespace, namespace_stream(rng_stream, namespace)))
             .collect();
-        let has_full_load = sample.is_some() && !case.resources().is_empty();
 
         Trial {
             case,
@@ -144,7 +139,6 @@ impl<'a> Trial<'a> {
             detours: Detours::new(case),
             slowest_reads: read_times::slowest_reads(case),
             grid: Arc::new(TimeGrid::new(case)),
-            full_load: has_full_load.then(FullLoad::new),
             faults,
             garbage_collection: GarbageCollection::Never,
             max_timers: case.max_timers(),

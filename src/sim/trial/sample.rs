@@ -48,6 +48,15 @@ struct DrawnItem {
     dither: f64,
     /// How many of the leading [`RareEvent`]s were decided in advance. The rest is left to chance.
     decided_events: usize,
+    stratum: Stratum,
+}
+
+/// The items that a drawn item represents.
+#[derive(Clone, Copy)]
+struct Stratum {
+    /// The first item, or `None` if a shuffle scatters them.
+    first: Option<u32>,
+    width: u32,
 }
 
 impl DrawnItem {
@@ -286,6 +295,9 @@ impl<'a> DrawnSample<'a> {
     }
 
     fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
+        if at < self.plan.unsampled_until {
+            return 1;
+        }
         let Some(period) = self.measuring_period(at) else {
             return 0;
         };
@@ -387,6 +399,32 @@ impl Trial<'_> {
         }
     }
 
+    /// See [`Sample::unsampled_until`].
+    #[inline]
+    pub(crate) fn unsampled_until(&self) -> Time {
+        self.sample
+            .as_ref()
+            .map_or(Time::MIN, |sample| sample.plan.unsampled_until)
+    }
+
+    /// Returns the time in which queues settled before the current window. Returns `None` in a gap,
+    /// and while empty caches would flood the queues after one.
+    pub(crate) fn queue_warm_up(&self, now: Time) -> Option<Range<Time>> {
+        let sample = self.sample.as_ref()?;
+        let Traffic {
+            times,
+            measured_from,
+        } = sample.traffic_at(now);
+        let start = if times.start <= self.begins {
+            self.case.queues_begin.max(self.begins)
+        } else {
+            (times.start + sample.plan.cache_fill_time).min(*measured_from)
+        };
+
+        let is_open = start <= now && (now < times.end || times.end >= self.case.duration);
+        is_open.then_some(start..*measured_from)
+    }
+
     /// Returns when a namespace's traffic stops for good.
     pub(crate) fn last_arrival_time(&self, namespace: NamespaceIx) -> Time {
         let end = self.case.traffic_times(namespace).end;
@@ -419,10 +457,25 @@ pub(crate) struct Copies {
 }
 
 impl Copies {
-    /// How many of them happen at the same instant; 1 without a sample.
+    /// Returns how many of them happen at the same instant, which is 1 without a sample.
     #[inline]
-    pub(crate) fn at_once(self, trial: &Trial) -> u64 {
+    pub(crate) fn at_once(self, trial: &Trial, at: Time) -> u64 {
+        if at < trial.unsampled_until() {
+            return 1;
+        }
         trial.key_weight(self.namespace, self.key) * self.thinning
+    }
+
+    /// Returns the keys of these requests if those are consecutive, and otherwise the simulated key.
+    pub(crate) fn stratum(self, trial: &Trial, at: Time) -> Range<u32> {
+        if let Some(sample) = &trial.sample
+            && at >= sample.plan.unsampled_until
+            && let Some(item) = sample.drawn_item(self.namespace, self.key)
+            && let Some(first) = item.stratum.first
+        {
+            return first..first + item.stratum.width;
+        }
+        self.key.0..self.key.0 + 1
     }
 
     /// How often the request counts if it happens at this time.
@@ -457,6 +510,10 @@ impl DrawnItems {
             for stratum in order.ranking.bands.iter().flat_map(Band::strata) {
                 let width = stratum.end - stratum.start;
                 let first = rng.random_range(0..width);
+                let represented = Stratum {
+                    first: order.shuffled_by.is_none().then_some(stratum.start),
+                    width,
+                };
 
                 // Each event needs an item of its own, and one more item has none of them.
                 let events = &events[..events.len().min(width as usize - 1)];
@@ -464,7 +521,7 @@ impl DrawnItems {
                     if let Some(item) = owned_at(stratum.start + (first + nth as u32) % width) {
                         drawn.add(
                             item,
-                            width,
+                            represented,
                             &events[..nth],
                             events.get(nth),
                             parent,
@@ -478,11 +535,11 @@ impl DrawnItems {
     }
 
     /// Adds an item that has none of the `absent` events, but has the `forced` one. It represents
-    /// all such items in a stratum of this `width`.
+    /// all such items in its `stratum`.
     fn add(
         &mut self,
         item: GroupItem,
-        width: u32,
+        stratum: Stratum,
         absent: &[RareEvent],
         forced: Option<&RareEvent>,
         parent: RngStream,
@@ -490,7 +547,8 @@ impl DrawnItems {
     ) {
         let chance = |event: &RareEvent| event.arrivals_of(item).chance();
         let mut drawn = DrawnItem {
-            weight: width.into(),
+            stratum,
+            weight: stratum.width.into(),
             dither: 0.0,
             decided_events: absent.len() + usize::from(forced.is_some()),
         };

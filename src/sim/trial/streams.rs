@@ -88,8 +88,6 @@ pub(crate) enum Purpose {
     Service = 50,
     /// A hedged read.
     Hedge = 51,
-    /// The wait or rejection that the full load gives a sampled request.
-    Turn = 52,
     /// The location of an operation, if its trace row has none or its step has several.
     Placed = 60,
     /// Expiry of the entries that caches hold when the trial begins, by tier.

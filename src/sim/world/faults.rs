@@ -6,7 +6,7 @@ use edgelag_model::faults::FaultEffect;
 
 use super::World;
 use crate::event::{FaultPhase, MembershipChange, Waiter};
-use crate::server::station::{CacheJob, Job};
+use crate::server::task::{CacheJob, Job};
 use crate::trace::StepKind;
 
 impl World<'_> {

@@ -63,7 +63,9 @@ impl World<'_> {
         }
         self.caches.count_contents(trial, &mut self.meters);
 
+        let namespaces: Vec<_> = self.meters.into_iter().map(Meter::into_tally).collect();
         let mut observations = Observations {
+            unknown_queue: self.stations.unknown_queue(trial, &namespaces),
             fingerprint: self.context.fingerprint,
             events: self.context.events,
             faults: self
@@ -71,13 +73,12 @@ impl World<'_> {
                 .faults
                 .as_deref()
                 .map_or_else(Vec::new, Faults::periods),
-            namespaces: self.meters.into_iter().map(Meter::into_tally).collect(),
+            namespaces,
             flows: self.clients.flows.tallies,
             egress: self.stations.egress(),
             stations: self.stations.into_tallies(),
             exposure: trial.exposure(),
             stopped_by: None,
-            unknown_queue: None,
         };
         if let Some(observers) = self.observers {
             observers.report(trial, &mut observations);

@@ -15,7 +15,7 @@ use crate::oracle::ResponseSource;
 use crate::replica::ReplicaHandler;
 use crate::request_record::WriteTags;
 use crate::requests::StartedWrite;
-use crate::server::station::Job;
+use crate::server::task::Job;
 use crate::session::history::Record;
 use crate::trace::{RequestTrace, StepKind};
 

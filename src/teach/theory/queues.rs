@@ -84,7 +84,8 @@ fn only_station(case: &Case) -> Option<&StationSpec> {
     let [station] = &case.stations[..] else {
         return None;
     };
-    (station.queue.is_none() && case.bandwidths.is_empty()).then_some(station)
+    (station.sharding.machines == 1 && station.queue.is_none() && case.bandwidths.is_empty())
+        .then_some(station)
 }
 
 /// In seconds, if all operations of the clients have the same exponential service time.

@@ -6,7 +6,7 @@ use super::{Clock, Context, Feature, Scenarios, cache, client, fault, flow};
 
 const PRICE: &str = "reads.each_million = 1, writes = { each_million = 2, unit = '1kB' }, \
     origin_requests = { each_million = 1, unit = '1kB' }, origin_bytes.each_gb = 1, \
-    egress.each_gb = 2, transfer.each_gb = 1, storage.each_gb = 1, server_per_month = 10";
+    egress.each_gb = 2, transfer.each_gb = 1, storage.each_gb = 1, machine_per_month = 10";
 
 pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> Part {
     let mut namespaces = vec![with_clients("kv", scenarios, context)];

@@ -40,7 +40,7 @@ pub(crate) struct Aftermath {
     pub(crate) baseline: Vec<usize>,
     /// The time from the end of the episode to the next steady state, or [`Duration::MAX`].
     pub(crate) settling_time: Duration,
-    /// The part of that time in which errors haven't settled.
+    /// The part of that time in which errors or backlogs haven't settled.
     pub(crate) error_time: Duration,
     /// Indexed by namespace.
     pub(crate) recoveries: Vec<Recovery>,
@@ -416,7 +416,13 @@ impl Scan<'_> {
         Aftermath {
             baseline: steady,
             settling_time: settling.slowest(signals.iter().flatten(), None),
-            error_time: settling.slowest(signals.iter().map(|signals| &signals[0]), None),
+            error_time: settling.slowest(
+                signals
+                    .iter()
+                    .map(|signals| &signals[0])
+                    .chain(signals.iter().flatten().filter(|signal| signal.is_backlog)),
+                None,
+            ),
             recoveries: signals
                 .iter()
                 .map(|signals| self.recovery(signals, trials))

@@ -1,6 +1,6 @@
 //! Monthly costs: examples calculated by hand, and invariants.
 
-mod servers;
+mod machines;
 mod systems;
 
 use indoc::indoc;

@@ -81,7 +81,7 @@ const COST_PARTS: &[OpLabel] = &[
     OpLabel::Cost(CostItem::Egress),
     OpLabel::Cost(CostItem::Transfer),
     OpLabel::Cost(CostItem::Storage),
-    OpLabel::Cost(CostItem::Servers),
+    OpLabel::Cost(CostItem::Machines),
     OpLabel::Cost(CostItem::Base),
 ];
 
@@ -679,7 +679,7 @@ metrics! {
     Utilization = of_sites("utilization", Share, RATE)
         .labeled("utilization")
         .means(
-            "Expected load on the servers in their busiest minute, without background catch-up. A \
+            "Expected load on the busiest machine in its busiest minute, without background catch-up. A \
              sustained backlog counts as 100%, and higher values are demand over capacity"
         )
         .requires(Servers)

@@ -29,7 +29,9 @@ use super::{Case, Item};
 use crate::workload::OpKind;
 
 pub use permission::SamplingObstacle;
-pub use queues::{Load, QueueModel, QueueRules, Reach, Resource, UnknownQueue};
+pub use queues::{
+    Load, QueueBias, QueueModel, QueueRules, QueueSize, Reach, Resource, UnknownQueue,
+};
 pub use rare_writes::{LossyPurge, RareWrites, chance_of_any};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 
@@ -45,6 +47,11 @@ pub struct Sample {
     /// How long traffic runs before and after each window without being counted, so that caches,
     /// replicas and flows are as in a long run.
     pub margin: Duration,
+    /// The first part of a margin, in which caches fill and no request queues.
+    pub cache_fill_time: Duration,
+    /// All traffic is simulated until this time, because the backlog after a cold start is over too
+    /// quickly for a sample to resolve. [`Time::MIN`] in other cases.
+    pub unsampled_until: Time,
     /// `None` if all keys are written at their true rates in every window.
     pub rare_writes: Option<RareWrites>,
     /// The times in which a write is caught by the start of a fault; ascending and disjoint. Each
@@ -87,6 +94,9 @@ pub struct SampledNamespace {
     /// The rate per second to which the reads of a hot key by one population are thinned, over all
     /// its locations. A key is hot if it has twice this rate.
     pub thinned_reads: f64,
+    /// The most reads that one thinned read represents, at least 1. Heavier reads would add too
+    /// much noise to a busy queue.
+    pub max_thinning: u32,
     /// Thinning leaves a cache at least this many reads of a key per second, so that its entry
     /// neither becomes idle nor is evicted.
     pub least_reads_of_a_cache: f64,

@@ -1,14 +1,15 @@
 //! The allow-list of queues, links and quotas that a sample can reproduce.
 //!
-//! The requests of a sample are too few to queue. They only measure the full load. That is enough
-//! in two situations: if practically no request waits, even in bursts, and if requests arrive
-//! steadily and independently, so that the queue can be simulated alone. Any other queue is
-//! *unknown*, and results leave out what it affects.
+//! A sampled queue assumes that requests arrive independently of one another. Servers may be under
+//! any load, but links need a steady one, and quotas must never throttle. Anything else is
+//! *unknown* unless practically no request waits, and results leave out what it affects.
+//!
+//! A feature joins the list only after `benches/audit/sampled_vs_full.py` shows that it holds.
 
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::math::{hypot, ln, pow};
+use edgelag_base::math::{hypot, pow};
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RateLimit, StationIx, Time};
 
 use crate::cache::TtlFrom;
@@ -16,6 +17,7 @@ use crate::case::needs::{Disturbance, Needs};
 use crate::case::{Case, MetricKey, Namespace, Population, Stat};
 use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::ReplicaLags;
+use crate::sharding::{Balance, Sharding};
 use crate::station::{ServerRole, ServiceKind, StationOwner, waiting_probability};
 use crate::workload::OpKind;
 
@@ -34,8 +36,7 @@ const ERRORS_OF_OVERLOAD: f64 = 4.0;
 
 /// A burst is negligible below this share of the usual fluctuation of the busy servers.
 const NEGLIGIBLE_BURST: f64 = 0.1;
-/// Replicas get the same requests, so their waits are correlated, and a read can't overtake a
-/// write. Both are negligible if the mean wait is at most this share of a trip between replicas.
+/// A wait is negligible below this fraction of a trip between replicas.
 const NEGLIGIBLE_WAIT: f64 = 0.03;
 
 /// Something for which the requests of all keys compete.
@@ -49,13 +50,13 @@ pub enum Resource {
     Quota(NamespaceIx, PartitionLimit),
 }
 
-/// The mean load that all traffic offers to a [`Resource`].
+/// The load that all traffic offers to a [`Resource`], or to its busiest machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
-    /// The number of servers that it keeps busy; 0 or more.
+    /// The mean number of servers that it keeps busy outside of peaks.
     pub busy: f64,
-    /// The same during the busiest fault or peak, as far as that is known; otherwise 0.
-    pub busy_in_incident: f64,
+    /// The same at the worst time, or 0 if that's unknown.
+    pub peak_busy: f64,
     /// E(S²) / E(S) of the service times S, in seconds.
     pub service: f64,
     /// The standard error of `busy`, as a share of it.
@@ -67,9 +68,9 @@ pub struct Load {
 pub enum QueueModel {
     /// No request waits or is rejected.
     Quiet,
-    /// Requests draw their waits from a simulation of the queue alone.
-    Steady,
-    /// No request waits or is rejected, but only because the sample can't tell which would.
+    /// Requests wait as they would among all traffic.
+    Busy,
+    /// Waits and rejections may be wrong.
     Unknown(UnknownQueue),
 }
 
@@ -110,10 +111,68 @@ impl UnknownQueue {
 }
 
 /// The size of a [`Resource`].
-struct Size {
-    servers: f64,
-    /// The number of requests that may wait; unlimited if `None`.
-    slots: Option<u32>,
+#[derive(Clone, Copy, Debug)]
+pub struct QueueSize {
+    pub sharding: Sharding,
+    /// The requests that one machine serves at once.
+    pub concurrency: f64,
+    /// The requests that may wait at one machine; unlimited if `None`.
+    pub slots: Option<u32>,
+}
+
+impl QueueSize {
+    pub fn total_concurrency(self) -> f64 {
+        self.concurrency * f64::from(self.sharding.machines)
+    }
+}
+
+/// The direction in which a trial errs when its sample leaves a queue's load in doubt. Confidence
+/// intervals cover the results of both kinds of trials.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QueueBias {
+    Pessimistic,
+    Optimistic,
+}
+
+impl QueueBias {
+    pub fn for_trial(number: u32) -> QueueBias {
+        if number.is_multiple_of(2) {
+            QueueBias::Pessimistic
+        } else {
+            QueueBias::Optimistic
+        }
+    }
+}
+
+/// How likely requests are to queue at the worst time.
+struct Congestion {
+    utilization: f64,
+    waiting_probability: f64,
+    may_reject: bool,
+}
+
+impl Congestion {
+    fn new(size: QueueSize, busy: f64, burst: f64) -> Congestion {
+        let utilization = busy / size.concurrency;
+        let waiting = waiting_probability(size.concurrency - burst, busy);
+        let rejected =
+            |slots| waiting * pow(utilization.min(1.0), f64::from(slots) / MAX_VARIABILITY);
+        Congestion {
+            utilization,
+            waiting_probability: waiting,
+            may_reject: size
+                .slots
+                .is_some_and(|slots| rejected(slots) > MAX_REJECTED),
+        }
+    }
+
+    /// Returns the mean wait in seconds of the requests that do wait, short of an overload.
+    fn conditional_wait(&self, size: QueueSize, service: f64) -> f64 {
+        /// Closer to capacity, the backlog dominates, and all replicas share that.
+        const MIN_SPARE_CAPACITY: f64 = 0.1;
+
+        service / (2.0 * size.concurrency * (1.0 - self.utilization).max(MIN_SPARE_CAPACITY))
+    }
 }
 
 /// Decides the [`QueueModel`] of each resource of a case.
@@ -134,55 +193,66 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// How a sample treats a resource under this load.
+    /// Decides how a sample treats a resource under this load.
     pub fn model(&self, resource: Resource, load: Load) -> QueueModel {
         if load.busy == 0.0 {
             return QueueModel::Quiet;
         }
 
-        let size = self.case.size_of(resource);
+        let size = self.case.queue_size(resource);
         let burst = self.largest_burst(resource, load.service);
-        let highest = load.busy_in_incident.max(load.busy * self.swing);
-        let waiting = waiting_probability(size.servers - burst, highest);
-        let may_reject = size.slots.is_some_and(|slots| {
-            let utilization = (highest / size.servers).min(1.0);
-            let exponent = f64::from(slots) / MAX_VARIABILITY;
-            waiting * pow(utilization, exponent) > MAX_REJECTED
-        });
-        let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource);
+        let congestion = Congestion::new(size, load.peak_busy.max(load.busy * self.swing), burst);
+        let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource, |_| true);
         let holds_up_copies = self.further_copies(resource) * load.service > negligible_wait;
-        if waiting <= MAX_WAITING && !may_reject && !holds_up_copies {
+        let is_scattered = size.sharding.balance == Balance::Scattered;
+        if congestion.waiting_probability <= MAX_WAITING
+            && !congestion.may_reject
+            && !holds_up_copies
+            && !is_scattered
+        {
             return QueueModel::Quiet;
         }
 
         let error = hypot(load.error, self.error_of_sizes(resource));
-        let is_near_capacity = highest * (1.0 + ERRORS_TO_CAPACITY * error) >= size.servers;
-        let wait_if_any = load.service / (2.0 * (size.servers - load.busy));
-        let mean_wait = waiting * wait_if_any;
-        // Waits have an exponential tail, so this is the one that is as rare as any in a quiet
-        // queue.
-        let rare_wait = wait_if_any * ln(waiting / MAX_WAITING);
-        let reason = if let Some(feature) = self.needs.worst_disturbance() {
+        let is_near_limit = congestion.may_reject
+            || congestion.utilization * (1.0 + ERRORS_TO_CAPACITY * error) >= 1.0;
+        let follows_load = matches!(resource, Resource::Servers(_));
+        let mildest = if follows_load {
+            Disturbance::Irregularity
+        } else {
+            Disturbance::Variation
+        };
+        let mean_wait =
+            congestion.waiting_probability * congestion.conditional_wait(size, load.service);
+
+        let reason = if is_scattered {
+            "with hot keys on unknown machines".to_owned()
+        } else if let Some(feature) = self.needs.worst_disturbance(mildest) {
             format!("with {feature}")
-        } else if is_near_capacity || may_reject {
+        } else if is_near_limit && !follows_load {
             "near or above the limit".to_owned()
-        } else if rare_wait > NEGLIGIBLE_WAIT * self.shortest_fetch_timeout() {
-            "with fetches that can time out".to_owned()
-        } else if burst > NEGLIGIBLE_BURST * size.servers.sqrt() {
+        } else if congestion.may_reject && self.retries_meet_full_queue(size, load.service) {
+            "with retries that don't back off".to_owned()
+        } else if burst > self.max_burst(resource, load.service) {
             "with batches, purges or joint expiries".to_owned()
         } else if holds_up_copies {
             "with writes that go to several replicas".to_owned()
-        } else if mean_wait > negligible_wait {
+        } else if mean_wait
+            > NEGLIGIBLE_WAIT
+                * self.shortest_trip(resource, |namespace| {
+                    !follows_load || may_race_replicas(namespace)
+                })
+        {
             "with replicas so close together".to_owned()
         } else if self.is_visited_twice(resource) {
             "if they serve both caches and replicas".to_owned()
         } else {
-            return QueueModel::Steady;
+            return QueueModel::Busy;
         };
 
         let reach = if self.is_overloaded(resource, Load { error, ..load }) {
             Reach::Overload
-        } else if is_near_capacity || may_reject || self.waits_change_traffic() {
+        } else if is_near_limit || is_scattered || self.waits_change_traffic() {
             Reach::Traffic
         } else {
             Reach::Timing
@@ -192,6 +262,53 @@ impl<'a> QueueRules<'a> {
             reason,
             reach,
         })
+    }
+
+    /// Returns the largest burst at one machine, in requests, or 0 if that's too large to model.
+    /// Pessimistic trials put part of it ahead of each request.
+    pub fn tolerated_burst(&self, resource: Resource) -> f64 {
+        let Resource::Servers(station) = resource else {
+            return 0.0;
+        };
+
+        let service = self.case.stations[station].typical_service();
+        let burst = self.largest_burst(resource, service);
+        if burst <= self.max_burst(resource, service) {
+            burst
+        } else {
+            0.0
+        }
+    }
+
+    /// Returns the largest burst that drains within one service time, or that network delays hide.
+    fn max_burst(&self, resource: Resource, service: f64) -> f64 {
+        let concurrency = self.case.queue_size(resource).concurrency;
+        let trip = self.shortest_trip(resource, |_| true);
+        match resource {
+            Resource::Servers(_) if trip.is_finite() => {
+                concurrency * (NEGLIGIBLE_WAIT * trip / service).max(1.0)
+            }
+            Resource::Servers(_) => concurrency,
+            Resource::Link(_) | Resource::Quota(..) => NEGLIGIBLE_BURST * concurrency.sqrt(),
+        }
+    }
+
+    /// Returns true if a retry comes back before a short queue has drained, so that it isn't
+    /// independent of the attempt before it.
+    fn retries_meet_full_queue(&self, size: QueueSize, service: f64) -> bool {
+        /// Longer queues fill up only in an overload, and then stay full anyway.
+        const SHORT_QUEUE: u32 = 100;
+
+        let Some(slots) = size.slots.filter(|&slots| slots < SHORT_QUEUE) else {
+            return false;
+        };
+        let drain_time = f64::from(slots + 1) * service / size.concurrency;
+        let mut rules = self
+            .case
+            .populations
+            .iter()
+            .filter_map(|clients| clients.retries);
+        rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < drain_time)
     }
 
     /// The copies of one write that queue behind the first one.
@@ -223,7 +340,7 @@ impl<'a> QueueRules<'a> {
     /// Whether the load exceeds the capacity even without incidents. Caches coalesce more fetches
     /// the longer those wait, so the queues behind them don't grow without bound.
     fn is_overloaded(&self, resource: Resource, load: Load) -> bool {
-        let size = self.case.size_of(resource);
+        let size = self.case.queue_size(resource);
         let mut namespaces = self.namespaces_behind(resource);
         let is_behind_caches = namespaces.any(|it| self.case.namespaces[it].has_caches());
 
@@ -231,15 +348,8 @@ impl<'a> QueueRules<'a> {
         size.slots.is_none()
             && !is_behind_caches
             && !self.needs.is_disturbed_by(Disturbance::Bursts)
-            && at_least > size.servers * self.case.highest_factor()
-    }
-
-    /// In seconds; infinite if no fetch can time out. One that does fills no cache, so the reads
-    /// that would have hit fetch, too.
-    fn shortest_fetch_timeout(&self) -> f64 {
-        let cached = self.case.namespaces.iter().filter(|it| it.has_caches());
-        let shortest = cached.filter_map(|it| it.timeout).min();
-        shortest.map_or(f64::INFINITY, Duration::as_secs_f64)
+            && !self.needs.is_disturbed_by(Disturbance::Surges)
+            && at_least > size.concurrency * self.swing
     }
 
     fn waits_change_traffic(&self) -> bool {
@@ -257,20 +367,25 @@ impl<'a> QueueRules<'a> {
 
     /// The expected number of requests that arrive within one `service` time because of one event.
     fn largest_burst(&self, resource: Resource, service: f64) -> f64 {
-        if self.needs.is_disturbed_by(Disturbance::Bursts) {
+        let has_unseen_surges = !matches!(resource, Resource::Servers(_))
+            && self.needs.is_disturbed_by(Disturbance::Surges);
+        if has_unseen_surges || self.needs.is_disturbed_by(Disturbance::Bursts) {
             return f64::INFINITY;
         }
 
+        let machines = f64::from(self.case.queue_size(resource).sharding.machines);
         let burst = |index: NamespaceIx| {
-            self.case.writes_at_once(index) + self.case.fetches_at_once(index, service)
+            self.case.writes_at_once(index) / machines + self.case.fetches_at_once(index, service)
         };
         self.namespaces_behind(resource).map(burst).sum::<f64>() * self.swing
     }
 
     /// The shortest trip between two replicas that send each other requests through a resource, in
     /// seconds; infinite if there are none.
-    fn shortest_trip(&self, resource: Resource) -> f64 {
-        let namespaces = self.namespaces_behind(resource);
+    fn shortest_trip(&self, resource: Resource, includes: impl Fn(&Namespace) -> bool) -> f64 {
+        let namespaces = self
+            .namespaces_behind(resource)
+            .filter(|&index| includes(&self.case.namespaces[index]));
         let trips =
             namespaces.flat_map(|it| self.case.trips_between_replicas(&self.case.namespaces[it]));
         trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
@@ -366,7 +481,7 @@ impl Case {
             .map_or(0.0, |it| it.burst() / it.as_per_second());
         Load {
             busy: requests * service,
-            busy_in_incident: 0.0,
+            peak_busy: 0.0,
             service,
             error: 0.0,
         }
@@ -377,21 +492,24 @@ impl Case {
         self.namespaces[index].quota?.rate_of(limit)
     }
 
-    fn size_of(&self, resource: Resource) -> Size {
+    pub fn queue_size(&self, resource: Resource) -> QueueSize {
         match resource {
-            Resource::Servers(station) => Size {
-                servers: self.stations[station]
+            Resource::Servers(station) => QueueSize {
+                sharding: self.stations[station].sharding,
+                concurrency: self.stations[station]
                     .concurrency
                     .map_or(f64::INFINITY, f64::from),
                 slots: self.stations[station].queue,
             },
-            Resource::Link(_) => Size {
-                servers: 1.0,
+            Resource::Link(_) => QueueSize {
+                sharding: Sharding::ONE_MACHINE,
+                concurrency: 1.0,
                 slots: None,
             },
             // A quota rejects no more than one server for each request of a burst would.
-            Resource::Quota(index, limit) => Size {
-                servers: self
+            Resource::Quota(index, limit) => QueueSize {
+                sharding: Sharding::ONE_MACHINE,
+                concurrency: self
                     .rate_limit(index, limit)
                     .map_or(f64::INFINITY, RateLimit::burst),
                 slots: Some(0),
@@ -461,6 +579,16 @@ impl Case {
         }
         fetches
     }
+}
+
+/// Returns true if a request can wait for a quorum. Replicas get the same requests, so their waits
+/// are correlated, and the fastest ones aren't as fast as independent queues would suggest.
+fn may_race_replicas(namespace: &Namespace) -> bool {
+    let policy = &namespace.policy;
+    !policy.coordinator_stores()
+        || policy
+            .election()
+            .is_some_and(|election| !election.is_promotion())
 }
 
 /// The highest rate of any stream that follows the day, divided by its mean rate; at least 1.

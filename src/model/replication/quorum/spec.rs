@@ -169,8 +169,9 @@ impl QuorumSpec {
 
         if n < replica_count && self.is_regional() {
             let problem = format!(
-                "`scope` needs a copy on each replica; the namespace has {replica_count}, \
-                 so remove `n`"
+                "`scope` needs a copy on each replica, but the namespace has {replica_count} replicas; \
+                 for {n} copies on {replica_count} nodes, list {n} replicas and set machines = {}",
+                replica_count.div_ceil(n)
             );
             return Err(ConfigError::new("n", problem));
         }

@@ -5,8 +5,8 @@ use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::Case;
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{ServerRole, StationOwner};
-use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, OfferedLoads, estimate_loads};
-use edgelag_plan::situations::{Situation, situations};
+use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
+use edgelag_plan::situations::{TimedLoad, highest_loads};
 
 use super::{Warning, key_in};
 
@@ -70,100 +70,29 @@ fn servers_key(case: &Case, station: StationIx) -> String {
 pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for namespace in &case.namespaces {
-        if !namespace.pays_for_servers() {
+        if !namespace.pays_for_machines() {
             continue;
         }
         let without_servers = namespace
             .placement
             .at
             .iter()
-            .find(|&&at| case.servers_of_replica(namespace, at).is_empty());
+            .find(|&&at| case.replica_stations(namespace, at).is_empty());
         let Some(&at) = without_servers else {
             continue;
         };
 
         warnings.push(Warning {
-            subject: format!("capacity of the billed servers of {}", namespace.name),
+            subject: format!("capacity of the billed machines of {}", namespace.name),
             key: key_in("namespace", &namespace.name, "price"),
             text: format!(
-                "the replica of `{}` in {} is billed as one server, but has unlimited capacity; \
+                "the replica of `{}` in {} is billed as one machine, but has unlimited capacity; \
                  set `concurrency` and `service` in the namespace",
                 namespace.name, case.locations[at].name
             ),
         });
     }
     warnings
-}
-
-/// The load of a station or a link in some situation.
-struct TimedLoad<L> {
-    load: L,
-    /// See [`Situation::when`]; `None` for the mean over the run.
-    when: Option<String>,
-}
-
-impl<L> TimedLoad<L> {
-    fn mean(load: L) -> TimedLoad<L> {
-        TimedLoad { load, when: None }
-    }
-
-    /// The words that follow the amount of the load.
-    fn time(&self) -> String {
-        match &self.when {
-            Some(when) => format!(" {when}"),
-            None => String::new(),
-        }
-    }
-
-    /// How long a queue grows under this load.
-    fn duration(&self) -> &'static str {
-        match self.when {
-            Some(_) => "as long as this load lasts",
-            None => "without bound",
-        }
-    }
-}
-
-/// The situations in which each station and each link has most to do.
-struct HighestLoads {
-    stations: Vec<TimedLoad<OfferedLoad>>,
-    /// By location, in bits per second.
-    bits: Vec<TimedLoad<f64>>,
-}
-
-/// The highest loads, among the mean and all situations.
-fn highest_loads(case: &Case, mean: &OfferedLoads) -> HighestLoads {
-    /// A situation must exceed the load by this factor, so that rounding errors name none.
-    const HIGHER: f64 = 1.0 + 1e-9;
-
-    let mut highest = HighestLoads {
-        stations: mean.stations.iter().copied().map(TimedLoad::mean).collect(),
-        bits: mean.bits.iter().copied().map(TimedLoad::mean).collect(),
-    };
-
-    for Situation { when, case, down } in situations(case) {
-        let loads = estimate_loads(&case);
-
-        for (position, load) in loads.stations.into_iter().enumerate() {
-            let highest = &mut highest.stations[position];
-            if !down.contains(&case.stations[position].at)
-                && load.least_work() > HIGHER * highest.load.least_work()
-            {
-                let when = Some(when.clone());
-                *highest = TimedLoad { load, when };
-            }
-        }
-
-        for (position, load) in loads.bits.into_iter().enumerate() {
-            let highest = &mut highest.bits[position];
-            if !down.contains(&LocationIx::from_position(position)) && load > HIGHER * highest.load
-            {
-                let when = Some(when.clone());
-                *highest = TimedLoad { load, when };
-            }
-        }
-    }
-    highest
 }
 
 fn server_warning(

@@ -151,8 +151,10 @@ fn is_billed_by_use(namespace: &Namespace) -> bool {
     let Some(price) = &namespace.price else {
         return false;
     };
-    price
-        .parts
-        .iter()
-        .any(|(item, _)| !matches!(item, CostItem::Storage | CostItem::Servers | CostItem::Base))
+    price.parts.iter().any(|(item, _)| {
+        !matches!(
+            item,
+            CostItem::Storage | CostItem::Machines | CostItem::Base
+        )
+    })
 }

@@ -1,4 +1,4 @@
-//! The servers that are billed are the servers that are simulated, at the prices of their regions.
+//! The machines that are billed are the machines that are simulated, at the prices of their regions.
 
 use indoc::{formatdoc, indoc};
 
@@ -71,54 +71,50 @@ fn presets_cost_their_machines_in_their_regions() {
         ("cockroachdb", m5_2xlarge(&[0.384, 0.384, 0.448])),
     ] {
         let found = summary(&format!("extends = 'cards/{preset}.toml'"), &[]);
-        assert_dollars(cost(&found, "kv", "servers"), dollars);
+        assert_dollars(cost(&found, "kv", "machines"), dollars);
     }
 }
 
-/// No preset bills a replica that serves any load, and twice the servers cost twice as much.
+/// No preset bills a replica that serves any load, and twice the machines cost twice as much.
 #[test]
 #[ignore = "slow"]
-fn each_preset_bills_the_servers_that_it_simulates() {
+fn each_preset_bills_the_machines_that_it_simulates() {
     let mut billed = 0;
     for preset in scenario::presets() {
         let case = &load(&cards::workload(preset.name)).cases[0];
-        if !case.namespaces[0].pays_for_servers() {
+        if !case.namespaces[0].pays_for_machines() {
             continue;
         }
         billed += 1;
 
-        let mut twice = String::new();
-        for (index, &at) in case.namespaces[0].placement.at.iter().enumerate() {
-            let location = &case.locations[at].name;
-            let [(_, servers)] = case.servers_of_replica(&case.namespaces[0], at)[..] else {
-                panic!("{} bills {location}, which has no capacity", preset.name);
-            };
-            twice += &formatdoc! {"
-                [site.twice-{index}]
-                at = '{location}'
-                concurrency = {}
-            ",
-            2 * servers};
+        for &at in &case.namespaces[0].placement.at {
+            assert_eq!(
+                case.replica_stations(&case.namespaces[0], at).len(),
+                1,
+                "{}",
+                preset.name
+            );
         }
 
+        let twice = "namespace.kv = { machines = 2, shardable = true }";
         let base = format!("extends = 'cards/{}.toml'\nfault = 'off'\n", preset.name);
-        let usual = cost(&summary(&base, &[]), "kv", "servers");
-        let doubled = cost(&summary(&format!("{base}{twice}"), &[]), "kv", "servers");
+        let usual = cost(&summary(&base, &[]), "kv", "machines");
+        let doubled = cost(&summary(&format!("{base}{twice}"), &[]), "kv", "machines");
         assert_dollars(doubled, 2.0 * usual);
     }
 
     assert!(billed >= 10, "{billed} presets");
 }
 
-/// Five servers in IAD, two in FRA, and one for the replica without a site. A price without a list
+/// Each replica is one machine, whatever its concurrency. A price without a list
 /// is the same everywhere.
 #[test]
-fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
-    let kv = namespace("kv", "['IAD', 'FRA', 'SIN']", "server_per_month = 10");
+fn a_replica_without_capacity_is_one_machine_and_gets_a_warning() {
+    let kv = namespace("kv", "['IAD', 'FRA', 'SIN']", "machine_per_month = 10");
     let text = format!("{NETWORK}{kv}{SITES}");
-    assert_dollars(cost(&summary(&text, &[]), "kv", "servers"), 80.0);
+    assert_dollars(cost(&summary(&text, &[]), "kv", "machines"), 30.0);
 
-    let warning = "the replica of `kv` in SIN is billed as one server, but has unlimited \
+    let warning = "the replica of `kv` in SIN is billed as one machine, but has unlimited \
                    capacity; set `concurrency` and `service` in the namespace";
     let warns = |text: &str| {
         let warnings = load(&format!("{BRIEFLY}{text}")).warnings_besides_summary();
@@ -126,52 +122,52 @@ fn a_replica_without_capacity_is_one_server_and_gets_a_warning() {
     };
     assert!(warns(&text));
     assert!(!warns(&text.replace("at = 'FRA'", "at = ['FRA', 'SIN']")));
-    assert!(!warns(&text.replace("server_per_month", "base_per_month")));
+    assert!(!warns(&text.replace("machine_per_month", "base_per_month")));
 }
 
-/// The first namespace pays for the five servers in IAD, so the second has only the two in FRA.
+/// The first namespace pays for the machine in IAD, so the second has only the one in FRA.
 #[test]
-fn shared_servers_are_billed_once() {
-    let first = namespace("first", "['IAD']", "server_per_month = 10");
-    let second = namespace("second", "['IAD', 'FRA']", "server_per_month = 10");
+fn shared_machines_are_billed_once() {
+    let first = namespace("first", "['IAD']", "machine_per_month = 10");
+    let second = namespace("second", "['IAD', 'FRA']", "machine_per_month = 10");
     let found = summary(&format!("{NETWORK}{first}{second}{SITES}"), &[]);
 
-    assert_dollars(cost(&found, "first", "servers"), 50.0);
-    assert_dollars(cost(&found, "second", "servers"), 20.0);
-    assert_dollars(cost(&found, "*", "servers"), 70.0);
+    assert_dollars(cost(&found, "first", "machines"), 10.0);
+    assert_dollars(cost(&found, "second", "machines"), 10.0);
+    assert_dollars(cost(&found, "*", "machines"), 20.0);
 }
 
-/// Each namespace pays for its own servers, even at the same location and price.
+/// Each namespace pays for its own machines, even at the same location and price.
 #[test]
-fn own_servers_are_billed_to_their_namespace() {
-    let with_servers = |name, servers| {
-        let own = format!("concurrency = {servers}\nservice = '1ms'\nprice =");
-        namespace(name, "['IAD', 'FRA']", "server_per_month = 10").replace("price =", &own)
+fn own_machines_are_billed_to_their_namespace() {
+    let with_machines = |name, machines| {
+        let own = format!("machines = {machines}\nconcurrency = 8\nservice = '1ms'\nprice =");
+        namespace(name, "['IAD', 'FRA']", "machine_per_month = 10").replace("price =", &own)
     };
     let text = format!(
         "{NETWORK}{}{}",
-        with_servers("first", 3),
-        with_servers("second", 4)
+        with_machines("first", 3),
+        with_machines("second", 4)
     );
     let found = summary(&text, &[]);
 
-    assert_dollars(cost(&found, "first", "servers"), 60.0);
-    assert_dollars(cost(&found, "second", "servers"), 80.0);
+    assert_dollars(cost(&found, "first", "machines"), 60.0);
+    assert_dollars(cost(&found, "second", "machines"), 80.0);
 }
 
-/// Servers with another price are other machines, so the second namespace pays for all seven.
+/// A different price means different machines, so the second namespace pays for both.
 #[test]
-fn servers_with_different_prices_are_not_shared() {
-    let first = namespace("first", "['IAD']", "server_per_month = 10");
-    let second = namespace("second", "['IAD', 'FRA']", "server_per_month = 20");
+fn machines_with_different_prices_are_not_shared() {
+    let first = namespace("first", "['IAD']", "machine_per_month = 10");
+    let second = namespace("second", "['IAD', 'FRA']", "machine_per_month = 20");
     let found = summary(&format!("{NETWORK}{first}{second}{SITES}"), &[]);
 
-    assert_dollars(cost(&found, "first", "servers"), 50.0);
-    assert_dollars(cost(&found, "second", "servers"), 140.0);
+    assert_dollars(cost(&found, "first", "machines"), 10.0);
+    assert_dollars(cost(&found, "second", "machines"), 40.0);
 }
 
 /// An m5.2xlarge costs 0.384 USD an hour in us-east-1, 0.508 in Cape Town, the nearest region to
-/// Johannesburg, and 0.480 in Sydney, the nearest to Auckland. Each replica has one server, and
+/// Johannesburg, and 0.480 in Sydney, the nearest to Auckland. Each replica has one machine, and
 /// stores 1 GB.
 #[test]
 fn a_replica_costs_what_it_does_in_the_nearest_region() {
@@ -181,12 +177,12 @@ fn a_replica_costs_what_it_does_in_the_nearest_region() {
         ("AKL", 0.480 / 0.384),
         ("nowhere", 1.0),
     ] {
-        let price = "list = 'ec2-m5', server_per_month = 100, storage = { each_gb = 10, \
+        let price = "list = 'ec2-m5', machine_per_month = 100, storage = { each_gb = 10, \
                      each_region = true }, base_per_month = 7";
         let kv = namespace("kv", &format!("['{location}']"), price);
         let found = summary(&format!("{NETWORK}locations.own.nowhere = {{}}\n{kv}"), &[]);
 
-        assert_dollars(cost(&found, "kv", "servers"), 100.0 * factor);
+        assert_dollars(cost(&found, "kv", "machines"), 100.0 * factor);
         assert_dollars(cost(&found, "kv", "storage"), 10.0 * factor);
         assert_dollars(cost(&found, "kv", "base"), 7.0);
     }
@@ -194,10 +190,10 @@ fn a_replica_costs_what_it_does_in_the_nearest_region() {
 
 /// Loading a scenario relies on this.
 #[test]
-fn lists_of_servers_and_of_dynamodb_have_built_in_regions() {
+fn lists_of_machines_and_of_dynamodb_have_built_in_regions() {
     for (name, list) in price_lists() {
         let factors = list.region_factors();
-        let has_regions = list.price.server_per_month.is_some() || name.starts_with("dynamodb");
+        let has_regions = list.price.machine_per_month.is_some() || name.starts_with("dynamodb");
         assert_eq!(!factors.is_empty(), has_regions, "{name}");
 
         for (region, factor) in factors {

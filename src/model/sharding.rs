@@ -1,0 +1,191 @@
+//! Spreads a replica's keys over its machines.
+//!
+//! Each machine has its own queue, so the busiest one limits the replica. Every run of `machines`
+//! consecutive keys covers all machines, as with many virtual nodes on a hash ring. The remaining
+//! imbalance comes from hot keys.
+
+use std::ops::Range;
+
+use edgelag_base::{KeyId, NamespaceIx};
+
+use crate::case::{Case, Population};
+use crate::workload::{Popularity, PopularitySpec};
+
+/// The machines of a station.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Sharding {
+    /// At least 1.
+    pub machines: u32,
+    pub balance: Balance,
+}
+
+/// What the configuration says about which machine is the busiest.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Balance {
+    /// All machines get the same load, within about 1%.
+    Even,
+    /// Keys are numbered by popularity, so the load falls from the first machine to the last.
+    Ranked,
+    /// Hot keys can be anywhere, so only a full simulation finds the busiest machine.
+    Scattered,
+}
+
+impl Sharding {
+    pub const ONE_MACHINE: Sharding = Sharding {
+        machines: 1,
+        balance: Balance::Even,
+    };
+
+    /// Shards each replica of a namespace over this many machines, which must not be zero.
+    pub fn new(case: &Case, index: NamespaceIx, machines: u32) -> Sharding {
+        if machines == 1 {
+            return Sharding::ONE_MACHINE;
+        }
+        Sharding {
+            machines,
+            balance: Balance::new(case, index, machines),
+        }
+    }
+
+    /// Returns the machine that holds a key, counting from zero.
+    #[inline]
+    pub fn machine_of(self, key: KeyId) -> u32 {
+        /// The multiplier of Fibonacci hashing.
+        const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
+
+        if self.machines == 1 {
+            return 0;
+        }
+        if self.balance == Balance::Ranked {
+            return key.0 % self.machines;
+        }
+
+        // Without a rotation, a replica that holds every other key would use every other machine.
+        let machines = u64::from(self.machines);
+        let hash = u64::from(key.0 / self.machines).wrapping_mul(GOLDEN_RATIO) >> 32;
+        let rotation = (hash * machines) >> 32;
+        ((u64::from(key.0) + rotation) % machines) as u32
+    }
+
+    /// Returns how many of `keys` each of `machines` holds, relative to an even split. Neither
+    /// range may be empty. The result is 1 unless the balance is [`Balance::Ranked`].
+    #[inline]
+    pub fn relative_load(self, keys: &Range<u32>, machines: &Range<u32>) -> f64 {
+        if self.balance != Balance::Ranked {
+            return 1.0;
+        }
+
+        let count = machines.end - machines.start;
+        let held_below = |key: u32| {
+            key / self.machines * count
+                + (key % self.machines)
+                    .saturating_sub(machines.start)
+                    .min(count)
+        };
+        let fraction = f64::from(held_below(keys.end) - held_below(keys.start))
+            / f64::from(keys.end - keys.start);
+        fraction * f64::from(self.machines) / f64::from(count)
+    }
+
+    /// Estimates the busiest machine's requests relative to the average machine's, or returns 1
+    /// if the busiest machine is unknown.
+    pub fn imbalance(self, popularity: &Popularity) -> f64 {
+        if self.balance != Balance::Ranked {
+            return 1.0;
+        }
+        popularity.mean_over_requests(|keys, _| self.relative_load(keys, &(0..1)))
+    }
+}
+
+impl Balance {
+    fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
+        /// With this many keys per machine, one more key makes no difference.
+        const MANY_KEYS: usize = 100;
+        /// An arbitrary subset of the keys needs far more, because its error is a square root.
+        const MANY_KEYS_IN_SUBSET: usize = 10_000;
+
+        let namespace = &case.namespaces[index];
+        let names_keys = |clients: &Population| {
+            clients.trace.is_some() || clients.streams.iter().any(|stream| stream.key().is_some())
+        };
+        let own_keys = case
+            .clients(index)
+            .flat_map(|clients| clients.read_keys.iter().chain(&clients.write_keys));
+        let mut popularities = own_keys
+            .clone()
+            .map(|keys| &keys.popularity)
+            .chain([namespace.catalog.popularity()]);
+        let is_unranked = |popularity: &Popularity| match popularity.spec() {
+            PopularitySpec::Uniform | PopularitySpec::Zipf(_) => false,
+            PopularitySpec::HotSpot { keys, operations } => operations < keys,
+            PopularitySpec::Latest { .. } => true,
+        };
+        if case.clients(index).any(names_keys) || popularities.clone().any(is_unranked) {
+            return Balance::Scattered;
+        }
+
+        let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
+        let uses_subsets = namespace.policy.splits_keys(&namespace.placement)
+            || steps.any(|step| step.key.of > 1)
+            || own_keys.clone().any(|keys| keys.home.is_some());
+        let enough_keys = if uses_subsets {
+            MANY_KEYS_IN_SUBSET
+        } else {
+            MANY_KEYS
+        };
+        let is_uniform = popularities.all(|popularity| {
+            matches!(
+                popularity.spec(),
+                PopularitySpec::Uniform | PopularitySpec::Zipf(0.0)
+            )
+        });
+
+        if is_uniform && namespace.catalog.count() >= enough_keys * machines as usize {
+            Balance::Even
+        } else if uses_subsets || own_keys.clone().any(|keys| keys.order.is_some()) {
+            Balance::Scattered
+        } else {
+            Balance::Ranked
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn relative_load_counts_the_keys_of_each_machine() {
+        let sharding = Sharding {
+            machines: 7,
+            balance: Balance::Ranked,
+        };
+        for keys in [0..1, 3..5, 5..30, 13..100] {
+            for machines in [0..1, 2..4, 4..7] {
+                let held = keys
+                    .clone()
+                    .filter(|&key| machines.contains(&sharding.machine_of(KeyId(key))));
+                let expected = 7.0 * held.count() as f64 / (keys.len() * machines.len()) as f64;
+                assert!((sharding.relative_load(&keys, &machines) - expected).abs() < 1e-12);
+            }
+        }
+    }
+
+    #[test]
+    fn every_nth_key_still_uses_all_machines() {
+        let sharding = Sharding {
+            machines: 6,
+            balance: Balance::Even,
+        };
+        for stride in 1..=12 {
+            let mut counts = [0; 6];
+            for nth in 0..6_000 {
+                counts[sharding.machine_of(KeyId(nth * stride)) as usize] += 1;
+            }
+            assert!(
+                counts.iter().all(|count| (950..1_050).contains(count)),
+                "{stride}: {counts:?}"
+            );
+        }
+    }
+}

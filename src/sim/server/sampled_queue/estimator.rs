@@ -1,0 +1,172 @@
+//! Estimates a queue's current load from the requests of a sample.
+//!
+//! A short average is noisy, and a long one misses a failover. So the window grows for as long as
+//! the load looks constant, and is cut where it changes. This is ADWIN (Bifet and Gavaldà, Learning
+//! from time-changing data with adaptive windowing, SDM 2007), with a test for Poisson rates.
+
+use std::ops::AddAssign;
+
+/// The window is tested for a change after this many requests.
+const BUCKET_REQUESTS: u64 = 16;
+
+/// Older buckets are merged in pairs, so that this many of each size remain.
+const BUCKETS_PER_SIZE: usize = 4;
+
+/// The standard errors that make a change significant. Chance gets there once in millions of tests.
+const SIGNIFICANCE: f64 = 5.0;
+
+/// Totals over an interval.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Totals {
+    requests: u64,
+    /// Seconds, scaled by any known change in traffic.
+    exposure: f64,
+    work: f64,
+    /// The sum of each request's squared work, which is the variance of `work`.
+    squares: f64,
+}
+
+impl Totals {
+    /// Returns the work per unit of exposure.
+    pub(super) fn rate(self) -> f64 {
+        self.work / self.nonzero_exposure()
+    }
+
+    pub(super) fn standard_error(self) -> f64 {
+        self.squares.sqrt() / self.nonzero_exposure()
+    }
+
+    /// Returns the work of a typical sampled request, which sets the scale of the sampling noise.
+    pub(super) fn quantum(self) -> f64 {
+        self.squares / self.work.max(f64::MIN_POSITIVE)
+    }
+
+    fn nonzero_exposure(self) -> f64 {
+        self.exposure.max(1e-9)
+    }
+
+    fn without(self, part: Totals) -> Totals {
+        Totals {
+            requests: self.requests - part.requests,
+            exposure: self.exposure - part.exposure,
+            work: (self.work - part.work).max(0.0),
+            squares: (self.squares - part.squares).max(0.0),
+        }
+    }
+
+    /// Returns the squared z-score of the difference between two rates. The square root of a
+    /// Poisson count is close to normal, even for small counts.
+    fn contrast(self, other: Totals) -> f64 {
+        let difference = self.rate().sqrt() - other.rate().sqrt();
+        let inverse_exposure = 1.0 / self.nonzero_exposure() + 1.0 / other.nonzero_exposure();
+        let variance = self.quantum().max(other.quantum()) * inverse_exposure / 4.0;
+        difference * difference / variance
+    }
+}
+
+impl AddAssign for Totals {
+    fn add_assign(&mut self, other: Totals) {
+        self.requests += other.requests;
+        self.exposure += other.exposure;
+        self.work += other.work;
+        self.squares += other.squares;
+    }
+}
+
+#[derive(Default)]
+pub(super) struct LoadEstimator {
+    /// Oldest first.
+    buckets: Vec<Totals>,
+    open_bucket: Totals,
+    /// The totals since the last change.
+    pub(super) window: Totals,
+    pub(super) lifetime: Totals,
+}
+
+impl LoadEstimator {
+    /// Records a request that arrives `exposure` after the previous one.
+    pub(super) fn record(&mut self, exposure: f64, work: f64) {
+        let request = Totals {
+            requests: u64::from(work > 0.0),
+            exposure,
+            work,
+            squares: work * work,
+        };
+        self.open_bucket += request;
+        self.window += request;
+        self.lifetime += request;
+
+        if self.open_bucket.requests == BUCKET_REQUESTS {
+            self.buckets.push(std::mem::take(&mut self.open_bucket));
+            self.cut_at_change();
+            self.merge_buckets();
+        }
+    }
+
+    pub(super) fn restart(&mut self) {
+        *self = LoadEstimator {
+            lifetime: self.lifetime,
+            ..LoadEstimator::default()
+        };
+    }
+
+    fn cut_at_change(&mut self) {
+        let mut recent = Totals::default();
+        let mut best = SIGNIFICANCE * SIGNIFICANCE;
+        let mut change = None;
+        for (position, &bucket) in self.buckets.iter().enumerate().skip(1).rev() {
+            recent += bucket;
+            let contrast = recent.contrast(self.window.without(recent));
+            if contrast > best {
+                best = contrast;
+                change = Some((position, recent));
+            }
+        }
+
+        if let Some((position, recent)) = change {
+            self.buckets.drain(..position);
+            self.window = recent;
+        }
+    }
+
+    fn merge_buckets(&mut self) {
+        let mut newest = self.buckets.len() - 1;
+        while let Some(oldest) = newest.checked_sub(BUCKETS_PER_SIZE + 1)
+            && self.buckets[oldest].requests == self.buckets[newest].requests
+        {
+            let second = self.buckets.remove(oldest + 1);
+            self.buckets[oldest] += second;
+            newest = oldest;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use edgelag_base::RngStream;
+    use edgelag_base::dist::standard_exponential;
+
+    use super::*;
+
+    #[test]
+    fn the_window_covers_the_time_since_the_last_change() {
+        let mut rng = RngStream::for_trial(1, 0).rng();
+        let mut estimator = LoadEstimator::default();
+        for (rate, requests) in [(0.5, 100_000), (0.9, 500), (0.2, 50_000), (0.22, 50_000)] {
+            for _ in 0..requests {
+                estimator.record(standard_exponential(&mut rng) / rate, 1.0);
+            }
+
+            let window = estimator.window;
+            assert!(
+                (window.rate() - rate).abs() < 4.0 * window.standard_error(),
+                "{window:?}"
+            );
+            assert!(
+                window.requests.abs_diff(requests) < requests / 4,
+                "{window:?}"
+            );
+            assert!(estimator.buckets.len() < 80);
+        }
+    }
+}

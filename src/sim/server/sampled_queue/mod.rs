@@ -1,0 +1,357 @@
+//! Gives the requests of a sample the waits that they would see among all traffic.
+//!
+//! A sample of one request in 200 would never queue by itself. Two models make up for the rest,
+//! and a request waits for the longer of the two:
+//!
+//! - A fluid [`Backlog`] receives each request's work times its weight, and models overload.
+//! - A [`ShadowQueue`] runs at the estimated load, and supplies random waits and rejections.
+//!
+//! Timeouts, retries, and failed cache fills feed back into both. Where the sample leaves the load
+//! in doubt, trials err in alternating directions, so that their results bracket the truth.
+
+mod backlog;
+mod estimator;
+mod shadow;
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use rand::RngExt;
+
+use edgelag_base::{Duration, Rng, RngStream, Time};
+use edgelag_model::case::{Load, QueueBias, QueueRules, QueueSize, Resource};
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::sharding::Balance;
+use edgelag_model::station::{StationOwner, ample_servers};
+
+use crate::server::sampled_queue::backlog::{Backlog, Conditions};
+use crate::server::sampled_queue::shadow::{STEPS_PER_VISIT, ServiceMix, ShadowQueue, Traffic};
+use crate::trial::Trial;
+use crate::trial::sample::Copies;
+
+pub(super) use shadow::Service;
+
+/// The queues of a station or link in a sampled trial.
+pub(super) struct SampledQueue<'a> {
+    trial: &'a Trial<'a>,
+    size: QueueSize,
+    /// The busiest group is first.
+    groups: Vec<MachineGroup>,
+    mix: ServiceMix<'a>,
+    slowdowns: Slowdowns,
+    /// The most requests that a replication log or a purge can put just ahead of another one.
+    burst: f64,
+    /// The write that a catch-up is storing, if any.
+    pub(super) background: Option<Service<'a>>,
+    /// `None` before the first request.
+    last_arrival: Option<Time>,
+    /// The part of the last gap that is extrapolated from the current window, in seconds.
+    pending_gap: f64,
+    peak_utilization: f64,
+    rng: Rng,
+}
+
+/// Machines with about the same load.
+struct MachineGroup {
+    machines: Range<u32>,
+    backlog: Backlog,
+    /// One for each machine that the sample can afford to run in real time, and at least one.
+    shadows: Vec<ShadowQueue>,
+}
+
+/// What an accepted request finds.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Admission {
+    pub(super) wait: Duration,
+    pub(super) queue_length: u64,
+}
+
+impl<'a> SampledQueue<'a> {
+    pub(super) fn new(
+        trial: &'a Trial<'a>,
+        rules: &QueueRules,
+        resource: Resource,
+    ) -> SampledQueue<'a> {
+        let size = trial.case.queue_size(resource);
+        SampledQueue {
+            trial,
+            size,
+            groups: MachineGroup::partition(trial, size),
+            mix: ServiceMix::default(),
+            slowdowns: Slowdowns::new(trial, resource),
+            burst: match QueueBias::for_trial(trial.number) {
+                QueueBias::Pessimistic => rules.tolerated_burst(resource),
+                QueueBias::Optimistic => 0.0,
+            },
+            background: None,
+            last_arrival: None,
+            pending_gap: 0.0,
+            peak_utilization: 0.0,
+            rng: rng_stream(trial, resource).rng(),
+        }
+    }
+
+    /// Offers a request to its machine. Returns `None` if that machine's queue is full.
+    pub(super) fn admit(
+        &mut self,
+        now: Time,
+        service: Service<'a>,
+        copies: Copies,
+    ) -> Option<Admission> {
+        let Some(elapsed) = self.seconds_since_last_arrival(now) else {
+            return Some(Admission::default());
+        };
+
+        let weight = copies.at_once(self.trial, now) as f64;
+        self.mix.record(service, weight.max(f64::MIN_POSITIVE));
+        let conditions = self.conditions(now);
+
+        let sharding = self.size.sharding;
+        let keys = copies.stratum(self.trial, now);
+        let even_work = weight * service.mean / self.size.total_concurrency();
+        let machine = sharding.machine_of(copies.key);
+        let own = self
+            .groups
+            .partition_point(|group| group.machines.end <= machine);
+
+        // The key stands for a whole stratum, which loads the other machines, too.
+        let mut fluid_wait = None;
+        for (
+            position,
+            MachineGroup {
+                machines, backlog, ..
+            },
+        ) in self.groups.iter_mut().enumerate()
+        {
+            let work = even_work * sharding.relative_load(&keys, machines);
+            backlog.observe(elapsed, work, conditions);
+            let wait = backlog.wait();
+            if position == own {
+                fluid_wait = wait;
+            }
+            if let Some(wait) = wait {
+                backlog.add(work * self.slowdowns.factor_at(now + from_seconds(wait)));
+            }
+        }
+
+        let busiest = self.groups[0].backlog.utilization;
+        self.peak_utilization = self.peak_utilization.max(busiest.lower_bound());
+
+        let fluid_wait = fluid_wait?;
+        let random = self.visit_shadow(now, own, machine, conditions.slowdown)?;
+        let fluid_length = fluid_wait / self.seconds_per_request(conditions.slowdown);
+        Some(Admission {
+            wait: random.wait.max(from_seconds(fluid_wait)),
+            queue_length: random.queue_length.max(fluid_length as u64),
+        })
+    }
+
+    /// Returns how long the busiest machine needs to fit a request into its spare capacity.
+    pub(super) fn background_time(&self, now: Time, service: Service, copies: Copies) -> Duration {
+        /// Keeps one request from outlasting the overload that it started in.
+        const MIN_SPARE_CAPACITY: f64 = 0.02;
+
+        let MachineGroup {
+            machines, backlog, ..
+        } = &self.groups[0];
+        let relative_load = self
+            .size
+            .sharding
+            .relative_load(&copies.stratum(self.trial, now), machines);
+        let requests = copies.at_once(self.trial, now) as f64 * relative_load;
+        let work =
+            requests * service.mean * self.slowdowns.factor_at(now) / self.size.total_concurrency();
+
+        let idle_time = now.since(self.last_arrival.unwrap_or(now)).as_secs_f64();
+        let wait = (backlog.wait().unwrap_or(0.0) - idle_time).max(0.0);
+        from_seconds(wait + work / (1.0 - backlog.utilization.value).max(MIN_SPARE_CAPACITY))
+    }
+
+    /// Drops all queued work after a crash.
+    pub(super) fn clear(&mut self) {
+        self.background = None;
+        for group in &mut self.groups {
+            group.backlog.clear();
+            group.shadows.iter_mut().for_each(ShadowQueue::clear);
+        }
+    }
+
+    /// Returns the load that the busiest machine has had.
+    pub(super) fn load(&self) -> Load {
+        let lifetime = self.groups[0].backlog.estimator.lifetime;
+        Load {
+            busy: self.size.concurrency * lifetime.rate(),
+            peak_busy: self.size.concurrency * self.peak_utilization,
+            service: self.mix.length_biased_mean(),
+            error: lifetime.standard_error() / lifetime.rate(),
+        }
+    }
+
+    /// Moves on to a request at `now`, bridging any gap between sampling windows. Returns `None`
+    /// within a gap, and while caches warm up after one.
+    fn seconds_since_last_arrival(&mut self, now: Time) -> Option<f64> {
+        let warm_up = self.trial.queue_warm_up(now)?;
+        let previous = self.last_arrival.replace(now).unwrap_or(warm_up.start);
+
+        if previous < warm_up.start {
+            // Under a daily curve, each half of the gap is most like the window next to it.
+            let gap = warm_up.start.since(previous).as_secs_f64();
+            self.pending_gap = if self.trial.case.has_daily_curve() {
+                gap / 2.0
+            } else {
+                0.0
+            };
+            for MachineGroup { backlog, .. } in &mut self.groups {
+                backlog.skip(gap - self.pending_gap);
+                backlog.estimator.restart();
+            }
+        } else if self.pending_gap > 0.0 && now >= warm_up.end {
+            let gap = std::mem::take(&mut self.pending_gap);
+            for group in &mut self.groups {
+                group.backlog.skip(gap);
+            }
+        }
+
+        Some(now.since(previous.max(warm_up.start)).as_secs_f64())
+    }
+
+    fn conditions(&mut self, now: Time) -> Conditions {
+        self.slowdowns.forget_before(now);
+        let slowdown = self.slowdowns.factor_at(now);
+        Conditions {
+            traffic: self.trial.case.peak_factor_at(now),
+            slowdown,
+            limit: self.size.slots.map_or(f64::INFINITY, |slots| {
+                f64::from(slots) * self.seconds_per_request(slowdown)
+            }),
+        }
+    }
+
+    /// Returns the mean time between departures from a saturated machine.
+    fn seconds_per_request(&self, slowdown: f64) -> f64 {
+        slowdown * self.mix.mean() / self.size.concurrency
+    }
+
+    fn visit_shadow(
+        &mut self,
+        now: Time,
+        group: usize,
+        machine: u32,
+        slowdown: f64,
+    ) -> Option<Admission> {
+        let burst_seconds = self.burst * self.seconds_per_request(slowdown);
+        let MachineGroup {
+            backlog, shadows, ..
+        } = &mut self.groups[group];
+        let position = machine as usize % shadows.len();
+        let shadow = &mut shadows[position];
+
+        let utilization = backlog.shadow_utilization();
+        if ample_servers(utilization * self.size.concurrency) + self.burst <= self.size.concurrency
+        {
+            shadow.clear();
+            return Some(Admission::default());
+        }
+
+        let background = self.background.filter(|write| write.mean > 0.0);
+        shadow.advance(
+            now,
+            &Traffic {
+                utilization,
+                mix: &self.mix,
+                slowdown,
+                background,
+            },
+            &mut self.rng,
+        );
+
+        // A request meets a random part of a burst of random size.
+        let extra_work = burst_seconds * self.rng.random::<f64>() * self.rng.random::<f64>();
+        Some(Admission {
+            wait: from_seconds(shadow.wait(extra_work)?),
+            queue_length: shadow.length(),
+        })
+    }
+}
+
+impl MachineGroup {
+    /// Groups the machines by load. With hot keys, the groups have 1, 1, 2, 4, … machines.
+    fn partition(trial: &Trial, size: QueueSize) -> Vec<MachineGroup> {
+        const MAX_SHADOWS: u32 = 64;
+
+        let weight = trial.case.greatest_typical_weights().reads.of_simulated;
+        let mut groups = Vec::new();
+        let mut start = 0;
+        while start < size.sharding.machines {
+            let end = match size.sharding.balance {
+                Balance::Ranked => (2 * start).clamp(1, size.sharding.machines),
+                Balance::Even | Balance::Scattered => size.sharding.machines,
+            };
+            let affordable = f64::from(end - start) * (STEPS_PER_VISIT / weight).min(1.0);
+            let shadow = ShadowQueue::new(size.concurrency as u32, size.slots);
+            groups.push(MachineGroup {
+                machines: start..end,
+                backlog: Backlog::new(QueueBias::for_trial(trial.number)),
+                shadows: vec![shadow; (affordable as u32).clamp(1, MAX_SHADOWS) as usize],
+            });
+            start = end;
+        }
+        groups
+    }
+}
+
+/// The times and factors of the faults that slow a station down, sorted by start.
+struct Slowdowns(VecDeque<(Range<Time>, f64)>);
+
+impl Slowdowns {
+    fn new(trial: &Trial, resource: Resource) -> Slowdowns {
+        let mut slowdowns = Vec::new();
+        for occurrence in &trial.faults {
+            if let Resource::Servers(station) = resource
+                && let FaultEffect::Slow { at, factor, .. } =
+                    &trial.case.faults[usize::from(occurrence.fault)].effect
+                && at.contains(&trial.case.stations[station].at)
+            {
+                slowdowns.push((occurrence.from..occurrence.until, *factor));
+            }
+        }
+        slowdowns.sort_by_key(|(times, _)| times.start);
+        Slowdowns(slowdowns.into())
+    }
+
+    fn forget_before(&mut self, now: Time) {
+        while self.0.front().is_some_and(|(times, _)| times.end <= now) {
+            self.0.pop_front();
+        }
+    }
+
+    fn factor_at(&self, time: Time) -> f64 {
+        let started = self.0.iter().take_while(|(times, _)| times.start <= time);
+        started
+            .filter(|(times, _)| time < times.end)
+            .map(|(_, factor)| factor)
+            .product()
+    }
+}
+
+fn from_seconds(seconds: f64) -> Duration {
+    Duration::from_nanos_f64(1e9 * seconds)
+}
+
+fn rng_stream(trial: &Trial, resource: Resource) -> RngStream {
+    let (stream, at) = match resource {
+        Resource::Servers(station) => {
+            let station = &trial.case.stations[station];
+            let owner = match station.owner {
+                StationOwner::Site => trial.rng_stream,
+                StationOwner::Namespace(index, role) => trial
+                    .stream(&trial.case.namespaces[index])
+                    .substream(role as u64),
+            };
+            (owner.named("servers"), station.at)
+        }
+        Resource::Link(at) => (trial.rng_stream.named("link"), at),
+        Resource::Quota(..) => unreachable!("a quota has no queue"),
+    };
+    stream.substream(trial.streams.location(at))
+}

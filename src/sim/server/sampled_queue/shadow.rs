@@ -1,0 +1,253 @@
+//! Simulates one machine's queue under its full load, with synthetic Poisson arrivals.
+//!
+//! Service is FIFO, so the times at which the servers become free determine each wait (Kiefer and
+//! Wolfowitz, Transactions of the AMS 78, 1955). Sampled requests observe this queue, but don't
+//! join it. If keeping up with simulated time would cost too much, it runs in slow motion, which
+//! leaves the distribution of waits unchanged.
+
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
+
+use rand::RngExt;
+
+use edgelag_base::dist::{Dist, standard_exponential};
+use edgelag_base::{Duration, Rng, Time};
+
+/// The synthetic requests that each sampled request pays for.
+pub(super) const STEPS_PER_VISIT: f64 = 12.0;
+
+/// After the load changes by this much, the queue gets extra steps to settle.
+const NOTABLE_CHANGE: f64 = 0.05;
+const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
+const MAX_SAVED_STEPS: f64 = 100_000.0;
+
+/// The service time of one kind of request.
+#[derive(Clone, Copy)]
+pub(in crate::server) struct Service<'a> {
+    /// Identifies the kind among those of its queue.
+    pub(in crate::server) class: usize,
+    /// In seconds.
+    pub(in crate::server) mean: f64,
+    /// `None` if it always takes the mean.
+    pub(in crate::server) times: Option<&'a Dist<Duration>>,
+}
+
+impl Service<'_> {
+    fn draw(&self, rng: &mut Rng) -> f64 {
+        self.times
+            .map_or(self.mean, |times| times.sample(rng).as_secs_f64())
+    }
+}
+
+/// The kinds of requests that have recently reached a queue, with their weights.
+#[derive(Default)]
+pub(super) struct ServiceMix<'a> {
+    classes: Vec<(Service<'a>, f64)>,
+    recorded: u64,
+}
+
+impl<'a> ServiceMix<'a> {
+    pub(super) fn record(&mut self, service: Service<'a>, weight: f64) {
+        const HALF_LIFE: u64 = 8_192;
+
+        match self
+            .classes
+            .iter_mut()
+            .find(|(known, _)| known.class == service.class)
+        {
+            Some((known, total)) => {
+                *total += weight;
+                known.mean += (service.mean - known.mean) * weight / *total;
+            }
+            None => self.classes.push((service, weight)),
+        }
+
+        self.recorded += 1;
+        if self.recorded.is_multiple_of(HALF_LIFE) {
+            for (_, weight) in &mut self.classes {
+                *weight /= 2.0;
+            }
+        }
+    }
+
+    /// Returns the mean service time in seconds.
+    pub(super) fn mean(&self) -> f64 {
+        self.sum(|service| service.mean) / self.sum(|_| 1.0)
+    }
+
+    /// Returns E(S²) / E(S) for the service time S, in seconds.
+    pub(super) fn length_biased_mean(&self) -> f64 {
+        let second_moment = |service: &Service| {
+            service.mean
+                * service.times.map_or(service.mean, |times| {
+                    times.length_biased_mean(Duration::MAX) / 1e9
+                })
+        };
+        self.sum(second_moment) / self.sum(|service| service.mean)
+    }
+
+    fn sum(&self, value: impl Fn(&Service) -> f64) -> f64 {
+        self.classes
+            .iter()
+            .map(|(service, weight)| weight * value(service))
+            .sum()
+    }
+
+    fn draw(&self, rng: &mut Rng) -> f64 {
+        let mut remaining = rng.random::<f64>() * self.sum(|_| 1.0);
+        let chosen = self.classes.iter().find(|(_, weight)| {
+            remaining -= weight;
+            remaining <= 0.0
+        });
+        chosen.map_or(0.0, |(service, _)| service.draw(rng))
+    }
+}
+
+/// What a machine is currently asked to do.
+pub(super) struct Traffic<'m, 'a> {
+    pub(super) utilization: f64,
+    pub(super) mix: &'m ServiceMix<'a>,
+    /// The factor by which faults multiply service times.
+    pub(super) slowdown: f64,
+    /// The writes that keep all idle servers busy during a catch-up. Their mean must be positive.
+    pub(super) background: Option<Service<'a>>,
+}
+
+/// All times but `visited` are in seconds on the queue's own clock.
+#[derive(Clone)]
+pub(super) struct ShadowQueue {
+    concurrency: u32,
+    slots: Option<u32>,
+    clock: f64,
+    /// When each server that has been used becomes free. Positive floats sort like their bits.
+    free_at: BinaryHeap<Reverse<u64>>,
+    /// When each waiting request reaches a server.
+    starts: VecDeque<f64>,
+    visited: Time,
+    saved_steps: f64,
+    settled_utilization: f64,
+}
+
+impl ShadowQueue {
+    pub(super) fn new(concurrency: u32, slots: Option<u32>) -> ShadowQueue {
+        ShadowQueue {
+            concurrency,
+            slots,
+            clock: 0.0,
+            free_at: BinaryHeap::new(),
+            starts: VecDeque::new(),
+            visited: Time::MIN,
+            saved_steps: 0.0,
+            settled_utilization: 0.0,
+        }
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.free_at.clear();
+        self.starts.clear();
+    }
+
+    /// Runs the queue for the time since the last visit, or for as long as it can afford.
+    pub(super) fn advance(&mut self, now: Time, traffic: &Traffic, rng: &mut Rng) {
+        let capacity = f64::from(self.concurrency) / traffic.slowdown;
+        let rate = traffic.utilization * capacity / traffic.mix.mean();
+        let step_rate = rate
+            + traffic
+                .background
+                .map_or(0.0, |write| capacity / write.mean);
+
+        self.earn_steps(traffic.utilization);
+        let elapsed = now
+            .since(std::mem::replace(&mut self.visited, now))
+            .as_secs_f64();
+        if !step_rate.is_normal() {
+            self.clear();
+            return;
+        }
+
+        // Stopping at a fixed time, not at an arrival, gives the state that a Poisson arrival sees.
+        let seconds = elapsed.min(self.saved_steps / step_rate);
+        self.saved_steps -= seconds * step_rate;
+        let end = self.clock + seconds;
+        loop {
+            let arrival = self.clock + standard_exponential(rng) / rate;
+            self.run_until(arrival.min(end), traffic, rng);
+            if self.clock >= end {
+                return;
+            }
+            if !self.is_full() {
+                self.enqueue(traffic.slowdown * traffic.mix.draw(rng));
+            }
+        }
+    }
+
+    /// Returns the wait of a request with `extra_work` seconds ahead of it, or `None` if the queue
+    /// is full.
+    pub(super) fn wait(&self, extra_work: f64) -> Option<f64> {
+        (!self.is_full()).then(|| (self.first_free() + extra_work - self.clock).max(0.0))
+    }
+
+    pub(super) fn length(&self) -> u64 {
+        self.starts.len() as u64
+    }
+
+    fn earn_steps(&mut self, utilization: f64) {
+        self.saved_steps += STEPS_PER_VISIT;
+        if (utilization - self.settled_utilization).abs() > NOTABLE_CHANGE * utilization.max(1.0) {
+            self.settled_utilization = utilization;
+            let to_fill = self
+                .slots
+                .filter(|_| utilization > 1.0)
+                .map_or(0, u64::from);
+            let slots = u64::from(self.concurrency) + self.length().abs_diff(to_fill);
+            self.saved_steps += SETTLING_STEPS_PER_SLOT * slots as f64;
+        }
+        self.saved_steps = self.saved_steps.min(MAX_SAVED_STEPS);
+    }
+
+    fn run_until(&mut self, time: f64, traffic: &Traffic, rng: &mut Rng) {
+        /// Bounds the steps if most service times are far below their mean.
+        const MIN_FRACTION_OF_MEAN: f64 = 0.01;
+
+        while let Some(write) = traffic.background
+            && self.first_free().max(self.clock) < time
+        {
+            self.enqueue(traffic.slowdown * write.draw(rng).max(MIN_FRACTION_OF_MEAN * write.mean));
+        }
+
+        self.clock = time;
+        while self.starts.front().is_some_and(|&start| start <= time) {
+            self.starts.pop_front();
+        }
+    }
+
+    fn enqueue(&mut self, service: f64) {
+        let start = self.first_free().max(self.clock);
+        if start > self.clock {
+            self.starts.push_back(start);
+        }
+
+        // Rounding up guarantees progress, even if the service time is below the clock's precision.
+        let end = Reverse((start + service).next_up().to_bits());
+        if self.free_at.len() < self.concurrency as usize {
+            self.free_at.push(end);
+        } else if let Some(mut server) = self.free_at.peek_mut() {
+            *server = end;
+        }
+    }
+
+    fn first_free(&self) -> f64 {
+        match self.free_at.peek() {
+            Some(&Reverse(bits)) if self.free_at.len() == self.concurrency as usize => {
+                f64::from_bits(bits)
+            }
+            _ => f64::NEG_INFINITY,
+        }
+    }
+
+    fn is_full(&self) -> bool {
+        self.slots.is_some_and(|slots| {
+            self.length() >= u64::from(slots) && self.first_free() > self.clock
+        })
+    }
+}
