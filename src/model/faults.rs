@@ -429,7 +429,7 @@ pub enum ClientsOfSite {
     /// Their operations fail immediately.
     #[default]
     Fail,
-    /// After the detection time, they fail over to the namespace's nearest client location that is
-    /// not known to be down or unreachable. The network delay applies.
+    /// After the detection time, they fail over to the nearest location with the namespace's clients
+    /// or replicas that is not known to be down or unreachable. The network delay applies.
     NextNearest,
 }

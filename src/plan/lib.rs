@@ -18,6 +18,7 @@ mod sizing;
 mod start;
 mod tuning;
 mod work;
+mod worst_time;
 
 pub use run::{Refusal, RunOptions, RunPlan, Sampling, affordable_trials};
 pub use sampling::{widest_strata, work_for_hedges};
@@ -26,3 +27,4 @@ pub use sizing::{
 };
 pub use start::StartPlan;
 pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};
+pub use worst_time::worst_midpoint;

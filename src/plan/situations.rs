@@ -22,11 +22,11 @@ const TIMES_OF_DAY: u32 = 24;
 const DAY: Duration = Duration::from_nanos(24 * 3600 * 1_000_000_000);
 
 /// A time at which the load may be higher than on average.
-struct Situation {
+pub(crate) struct Situation {
     /// When it occurs, as the end of a sentence: "during the peak `sale`".
     when: String,
     /// The case with the mean rates and the routes of that time.
-    case: Case,
+    pub(crate) case: Case,
     /// The locations that are down, and so have no load.
     down: Vec<LocationIx>,
 }
@@ -132,7 +132,7 @@ fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Optio
 }
 
 /// The case with the rates of an instant as its mean rates; unchanged for `None`.
-fn at_time(case: &Case, time: Option<Time>) -> Case {
+pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
     let mut case = case.clone();
     let Some(time) = time else {
         return case;
@@ -167,7 +167,7 @@ fn moves_traffic(case: &Case, fault: &Fault) -> bool {
 
 /// The situation after everybody has detected a fault. It keeps the initial leader, because the
 /// winner of an election is not known.
-fn during_fault(mut case: Case, fault: &Fault) -> Situation {
+pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> Situation {
     for position in 0..case.namespaces.len() {
         let namespace = NamespaceIx::from_position(position);
         avoid_replicas(&mut case, namespace, &fault.effect);
@@ -213,7 +213,7 @@ fn move_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
 
     let mut open: Vec<LocationIx> = Vec::new();
     if *clients == ClientsOfSite::NextNearest {
-        let locations = case.clients(namespace).flat_map(|clients| &clients.at);
+        let locations = case.entry_locations(namespace);
         open.extend(locations.filter(|at| !closed.contains(at)));
     }
 
@@ -315,7 +315,7 @@ pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
         .collect()
 }
 
-fn worst_slowdown(case: &Case, location: LocationIx) -> f64 {
+pub(crate) fn worst_slowdown(case: &Case, location: LocationIx) -> f64 {
     let factors = case.faults.iter().filter_map(|fault| match &fault.effect {
         FaultEffect::Slow { at, factor, .. } if at.contains(&location) => Some(*factor),
         _ => None,

@@ -118,6 +118,7 @@ impl DelayEstimator<'_> {
             catalog: _,
             list_ttl: _,
             receivers: _,
+            standby: _,
             visibility: _,
             limits: _,
             price: _,

@@ -9,6 +9,7 @@ mod change_stream;
 mod closed_loops;
 mod delays;
 mod dependence;
+mod failover;
 mod flow;
 mod guarantees;
 mod incidents;
@@ -330,7 +331,7 @@ impl Case {
         namespace: NamespaceIx,
         write_through: Probability,
     ) -> Vec<LocationIx> {
-        let mut locations = Vec::new();
+        let mut locations = self.namespaces[namespace].standby.clone();
         for population in self.clients(namespace) {
             let reads = population.mix.share(OpKind::Read) + population.mix.share(OpKind::Update);
             if reads > 0.0 || write_through != Probability::ZERO {

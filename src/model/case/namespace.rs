@@ -50,6 +50,8 @@ pub struct Namespace {
     pub stations: Vec<StationTable>,
     /// Its edge and upper caches of limited capacity at each location; empty if there are none.
     pub limited_tiers: Vec<LimitedTiers>,
+    /// The replica locations without clients to which clients can fail over, ascending.
+    pub standby: Vec<LocationIx>,
     /// The populations that use it, ascending.
     pub populations: Vec<PopulationIx>,
     /// How the visibility of its writes is observed.

@@ -270,7 +270,8 @@ impl Needs {
             // The needs of the case cover its stations and capacities.
             stations: _,
             limited_tiers: _,
-            // It is fixed before the first operation.
+            // They are fixed before the first operation.
+            standby: _,
             placement: _,
             // They only find the namespaces and populations that name this one.
             receivers: _,

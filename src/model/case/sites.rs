@@ -211,7 +211,7 @@ impl Case {
         match role {
             ServerRole::Replicas => hosts.extend(&namespace.placement.at),
             ServerRole::Edge if namespace.edge.is_some() => {
-                hosts.extend(self.clients(index).flat_map(|clients| &clients.at));
+                hosts.extend(self.entry_locations(index));
                 hosts.extend(&namespace.visibility.from);
             }
             ServerRole::Edge => {}

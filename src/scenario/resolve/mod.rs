@@ -148,15 +148,16 @@ pub(crate) fn locations_of_any_of(
     Ok(draft.faults.any_of.iter().map(name).collect())
 }
 
-/// The file with the warm-up and the duration that it leaves out. They follow from the case, so
-/// that is resolved once without them.
+/// Fills in the warm-up, the duration, and the incident starts that the file leaves out. They follow
+/// from the case, so that is resolved once without them.
 fn with_times<'f>(
     file: &'f ScenarioFile,
     document: &Document,
     common: &mut CommonInputs,
 ) -> Result<Cow<'f, ScenarioFile>, Diagnostics> {
     let has_trace = file.client.values().any(|clients| clients.trace.is_some());
-    if file.duration.is_some() && (file.warmup.is_some() || !has_trace) {
+    let has_daily_curve = file.client.values().any(|clients| clients.day.is_some());
+    if file.duration.is_some() && !has_daily_curve && (file.warmup.is_some() || !has_trace) {
         return Ok(Cow::Borrowed(file));
     }
 
@@ -164,6 +165,7 @@ fn with_times<'f>(
     StartPlan::new(&case).apply(&mut case);
     let at_least = common.shared_times;
     let mut file = file.clone();
+    timing::schedule_at_worst_time(&mut file, &case);
 
     let needed = needed_warmup(&case).max(at_least.warmup);
     let duration = file.duration.take().unwrap_or_else(|| {
@@ -355,6 +357,7 @@ impl<'f> CaseDraft<'f> {
             objective: None,
             shown: Vec::new(),
         };
+        case.add_standby_locations();
         set_stations(&mut case, file, &self.sites.servers);
         case.divide_capacities();
         Ok(case)

@@ -186,6 +186,7 @@ impl<'a> NamespaceContext<'a> {
             limited_tiers: Vec::new(),
             // `link_namespaces` sets these once all namespaces and populations exist.
             receivers: Vec::new(),
+            standby: Vec::new(),
             populations: Vec::new(),
             visibility,
             conflicts: spec.conflict_rule(),

@@ -198,7 +198,8 @@ impl TotalRate {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
-    /// Start time within a trial. By default, it is centered in the measured time.
+    /// Start time within a trial. By default, it is the worst time of a daily curve, or else
+    /// centered in the measured time.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
@@ -216,7 +217,8 @@ pub(crate) struct PeakSpec {
 pub(crate) struct FlashSpec {
     /// Index of the key that the crowd reads. Keys are numbered from 0, the most popular one.
     pub(crate) key: u32,
-    /// Start time within a trial. By default, it is centered in the measured time.
+    /// Start time within a trial. By default, it is the worst time of a daily curve, or else
+    /// centered in the measured time.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]

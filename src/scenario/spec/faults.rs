@@ -17,8 +17,8 @@ use crate::spec::locations::LocationNames;
 pub(crate) struct FaultSpec {
     /// The type of fault.
     pub(crate) what: Spanned<FaultKindSpec>,
-    /// Start time, from the beginning of a trial. With only `for`, the fault is centered in the
-    /// measured time.
+    /// Start time, from the beginning of a trial. With only `for`, the fault strikes at the worst
+    /// time of a daily curve, or else is centered in the measured time.
     pub(crate) start: Option<Spanned<Duration>>,
     /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of
     /// `start`. The times between them are exponential and resampled in each trial.

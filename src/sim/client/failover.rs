@@ -147,16 +147,15 @@ impl Failover {
     }
 }
 
-/// The location nearest to that of an operation that has clients of its namespace and is not known
-/// to be down or unreachable.
+/// Returns the nearest location that can serve an operation, and isn't known to be down or
+/// unreachable.
 fn nearest_available(context: &Context, operation: &Operation) -> Option<LocationIx> {
     let faults = context.faults.as_ref()?;
     let case = context.trial.case;
     let home = operation.location;
     let has_edge = case.namespaces[operation.namespace].edge.is_some();
 
-    case.clients(operation.namespace)
-        .flat_map(|population| population.at.iter().copied())
+    case.entry_locations(operation.namespace)
         .filter(|&other| faults.can_fail_over_to(home, other, has_edge))
         .min_by_key(|&other| case.nearness(home, other))
 }

@@ -176,8 +176,20 @@ impl View<'_> {
             serving = serving.and(inspection.serving(&first_tier, location, is_applied));
         }
 
-        serving.fresh |= self.context.is_closed(namespace, location);
+        serving.fresh |= self.context.is_closed(namespace, location)
+            || self.is_idle_standby(namespace, location);
         serving
+    }
+
+    /// Returns true for a standby location while no client has to leave its own.
+    fn is_idle_standby(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
+        let spec = self.groups[namespace].spec;
+        spec.standby.contains(&location)
+            && !spec
+                .visibility
+                .readers
+                .iter()
+                .any(|&at| self.context.is_closed(namespace, at))
     }
 }
 

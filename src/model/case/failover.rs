@@ -1,0 +1,66 @@
+//! Where clients go when their location is down.
+
+use edgelag_base::{LocationIx, NamespaceIx};
+
+use crate::case::Case;
+use crate::faults::{ClientsOfSite, FaultEffect};
+
+impl Case {
+    /// Iterates over the locations that can serve a namespace's clients, possibly with repeats.
+    pub fn entry_locations(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> + Clone {
+        let own = self.clients(index).flat_map(|clients| &clients.at);
+        own.chain(&self.namespaces[index].standby).copied()
+    }
+
+    /// Sets each namespace's [`standby`](crate::case::Namespace::standby) locations.
+    pub fn add_standby_locations(&mut self) {
+        for index in self.namespace_indices() {
+            let standby = self.standby_locations(index);
+            let namespace = &mut self.namespaces[index];
+            namespace.visibility.readers.extend(&standby);
+            namespace.visibility.readers.sort_unstable();
+            namespace.standby = standby;
+        }
+    }
+
+    fn standby_locations(&self, index: NamespaceIx) -> Vec<LocationIx> {
+        let namespace = &self.namespaces[index];
+        let homes: Vec<LocationIx> = self.entry_locations(index).collect();
+        let holders = namespace
+            .placement
+            .replicas()
+            .filter(|&replica| !namespace.policy.is_arbiter(replica));
+        let regions = holders
+            .map(|replica| namespace.placement.location_of(replica))
+            .collect::<Vec<_>>();
+
+        let mut targets = Vec::new();
+        for fault in &self.faults {
+            let FaultEffect::Site {
+                at: closed,
+                clients: ClientsOfSite::NextNearest,
+                ..
+            } = &fault.effect
+            else {
+                continue;
+            };
+
+            for &home in closed.iter().filter(|at| homes.contains(at)) {
+                // Another fault may rule out the nearest location.
+                let is_open = |at: &LocationIx| !closed.contains(at);
+                if self.faults.len() > 1 {
+                    targets.extend(regions.iter().copied().filter(is_open));
+                    break;
+                }
+
+                let open = homes.iter().chain(&regions).copied().filter(is_open);
+                targets.extend(open.min_by_key(|&other| self.nearness(home, other)));
+            }
+        }
+
+        targets.sort_unstable();
+        targets.dedup();
+        targets.retain(|at| !homes.contains(at));
+        targets
+    }
+}

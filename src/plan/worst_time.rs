@@ -1,0 +1,119 @@
+//! Finds the time of day at which an incident hurts most.
+//!
+//! Losing one of two West Coast regions is harmless at noon UTC, but overloads the other one in the
+//! local afternoon. A plan has to hold at the second time.
+
+use edgelag_base::{Duration, LocationIx, Time};
+use edgelag_model::case::{Case, Incident, Stream};
+use edgelag_model::faults::Fault;
+
+use crate::offered_load::estimate_loads;
+use crate::situations::{at_time, during_fault, worst_slowdown};
+
+const STEP: Duration = Duration::from_nanos(1_800_000_000_000);
+const STEPS_PER_DAY: u32 = 48;
+
+/// How much incidents hurt at some time. The first field matters most.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Default)]
+struct Damage {
+    /// The highest utilization among the machines that get more load.
+    utilization: f64,
+    /// Operations per second that start at or next to a fault.
+    affected_traffic: f64,
+    total_traffic: f64,
+}
+
+/// Returns the worst midpoint for the named incidents, the longest of which lasts for `length`.
+///
+/// Returns `None` if the traffic has no daily curve, or the trial is too short to leave a choice.
+pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<Time> {
+    if !case.has_daily_curve() {
+        return None;
+    }
+
+    // One step on each side leaves room for a baseline and a recovery.
+    let allowed =
+        case.warmup + STEP + length.half()..case.duration.earlier_by(STEP + length.half());
+    let (moved, fixed): (Vec<Incident>, _) = case
+        .incidents()
+        .into_iter()
+        .partition(|incident| names.contains(&incident.name.as_str()));
+    let fixed_peaks = fixed
+        .iter()
+        .filter(|incident| incident.kind.is_peak())
+        .filter_map(|incident| incident.periods().first());
+    let candidates = (0..STEPS_PER_DAY)
+        .map(|step| allowed.start + STEP * step)
+        .chain(fixed_peaks.map(|period| period.start + period.end.since(period.start).half()))
+        .filter(|time| allowed.contains(time));
+
+    let faults: Vec<&Fault> = case
+        .faults
+        .iter()
+        .filter(|fault| names.contains(&fault.name.as_str()))
+        .collect();
+    let has_peak = moved.iter().any(|incident| incident.kind.is_peak());
+    let baseline = without_traffic_of(case, names);
+
+    let mut worst = None;
+    let mut most = Damage::default();
+    for time in candidates {
+        let damage = Damage::new(at_time(&baseline, Some(time)), &faults, has_peak);
+        if damage > most {
+            (worst, most) = (Some(time), damage);
+        }
+    }
+    worst
+}
+
+/// Removes the named peaks and flash crowds, which are still at provisional times.
+fn without_traffic_of(case: &Case, names: &[&str]) -> Case {
+    let is_named = |stream: &Stream| {
+        let name = stream
+            .peak
+            .as_ref()
+            .or(stream.crowd.as_ref().map(|crowd| &crowd.name));
+        name.is_some_and(|name| names.contains(&name.as_str()))
+    };
+
+    let mut case = case.clone();
+    for clients in &mut case.populations {
+        clients.streams.retain(|stream| !is_named(stream));
+    }
+    case
+}
+
+impl Damage {
+    fn new(mut case: Case, faults: &[&Fault], has_peak: bool) -> Damage {
+        let mut damage = Damage::default();
+        let struck: Vec<LocationIx> = faults
+            .iter()
+            .flat_map(|fault| case.fault_locations(fault))
+            .collect();
+        for clients in &case.populations {
+            let placement = &case.namespaces[clients.namespace].placement;
+            for stream in &clients.streams {
+                let replica = placement.at[placement.nearest[stream.location][0]];
+                damage.total_traffic += stream.per_second;
+                if struck.contains(&stream.location) || struck.contains(&replica) {
+                    damage.affected_traffic += stream.per_second;
+                }
+            }
+        }
+
+        let before = estimate_loads(&case).stations;
+        for fault in faults {
+            case = during_fault(case, fault).case;
+        }
+        let during = estimate_loads(&case).stations;
+
+        for (station, servers) in case.limited_stations() {
+            let load =
+                during[station].least_work() * worst_slowdown(&case, case.stations[station].at);
+            if has_peak || load > before[station].least_work() {
+                damage.utilization = damage.utilization.max(load / f64::from(servers));
+            }
+        }
+        damage
+    }
+}
