@@ -5,6 +5,7 @@
 //! of search can resume and use an executor.
 
 use edgelag_experiment::{Assessment, PlacementSearch, SearchProgress};
+use edgelag_model::case::Case;
 use edgelag_scenario::{Placements, Scenario, Search};
 use edgelag_sim::OnProgress;
 
@@ -61,7 +62,7 @@ impl Pipeline<'_> {
             None => (self.scenario, edits),
         };
         match &scenario.search {
-            Some(search) => finish(solve(search, edits, run_step)?).map(Some),
+            Some(search) => finish(solve(search, &scenario.cases, edits, run_step)?).map(Some),
             None => Ok(placed),
         }
     }
@@ -109,12 +110,12 @@ fn choose_placements<E: From<Error>>(
 /// their IDs, so the final run can reuse their trials.
 fn solve<E>(
     search: &Search,
+    cases: &[Case],
     edits: &Edits,
     mut run_step: impl FnMut(&Edits) -> Result<Option<FinishedStep>, E>,
 ) -> Result<Edits, E> {
-    let mut progress = SearchProgress::new(search);
+    let (mut progress, mut values) = SearchProgress::start(search, cases);
     let mut tried = Vec::new();
-    let mut values = search.values();
     while !values.is_empty() {
         let step = run_step(&edits.with_search_values(&values))?;
         tried.append(&mut values);

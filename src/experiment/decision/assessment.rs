@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Case, Objective, Rounds};
+use edgelag_model::case::{Case, MetricName, Objective, Rounds};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, Doubt, Status};
@@ -31,6 +31,8 @@ pub struct Assessment {
     pub exceeded_limits: Vec<ExceededLimit>,
     /// The servers or link that can't keep up in the long run.
     pub overloaded: Option<Overload>,
+    /// The highest utilization of any machine in any phase, if one was measured.
+    pub(super) utilization: Option<f64>,
 }
 
 impl Assessment {
@@ -71,6 +73,10 @@ impl Assessment {
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
             overloaded: summary.overload.clone(),
+            utilization: summary
+                .of_metric_with_phases(MetricName::Utilization)
+                .map(|row| row.estimate.value)
+                .reduce(f64::max),
         }
     }
 

@@ -126,7 +126,10 @@ impl<'a> Decision<'a> {
 
     fn choose(&self) -> Vec<usize> {
         if let Some(solutions) = &self.solutions {
-            let solved = solutions.all.iter().filter(|it| it.best.is_some());
+            let solved = solutions
+                .all
+                .iter()
+                .filter(|solution| solution.status == Status::Pass);
             return solved.filter_map(Solution::case).collect();
         }
 

@@ -7,6 +7,7 @@ pub(crate) mod checks;
 pub(crate) mod compare;
 pub(crate) mod conclusion;
 pub(crate) mod difference;
+mod first_guess;
 pub(crate) mod metrics;
 pub(crate) mod placement;
 pub(crate) mod rounding;

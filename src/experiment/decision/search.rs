@@ -1,4 +1,4 @@
-//! Solves for a setting: brackets the limit from the scenario's own value, then bisects.
+//! Solves for a setting: brackets the limit from a first guess, then bisects.
 //!
 //! Each value runs as an ordinary case, so a solution has always been simulated, and has passed.
 //! "Better" means in the direction of the objective; thresholds usually pass on the other side.
@@ -15,6 +15,8 @@ use edgelag_scenario::{Scale, Scenario, Search, SearchNumber, SearchValue, Serie
 
 use super::assessment::Assessment;
 use super::checks::Status;
+use crate::decision::first_guess::{first_guess, minimizes_capacity};
+use crate::decision::metrics::{Lack, Missing};
 
 /// Bisection ends when two values are within this factor.
 const RESOLUTION: f64 = 1.02;
@@ -27,6 +29,9 @@ const REACH_OF_WORSE: f64 = 1e6;
 /// The first step is short, because the scenario's value is usually a good guess.
 const MIN_STEP: f64 = 2.0;
 const MAX_STEP: f64 = 4.0;
+
+/// A guess from the offered load is closer still.
+const MIN_STEP_FROM_LOAD: f64 = 1.08;
 /// The factor by which a step may miss its target, so that it ends on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
 
@@ -45,6 +50,8 @@ pub struct Attempt {
     pub value: SearchNumber,
     /// Its result, or why the scenario or its system does not allow it.
     pub outcome: Result<Tested, String>,
+    /// Whether edgelag can't simulate it, although the real system might pass.
+    is_untestable: bool,
 }
 
 /// The result of a value that was simulated.
@@ -63,6 +70,9 @@ pub struct Tested {
     is_exhausted: bool,
     /// The fraction of a case's budget that it took. Zero with a fixed number of trials.
     budget_spent: f64,
+    /// Whether it is inconclusive because a sample can't reproduce a queue.
+    has_unknown_queue: bool,
+    utilization: Option<f64>,
 }
 
 impl Attempt {
@@ -105,6 +115,12 @@ impl Tested {
             is_exhausted: status == Status::Inconclusive
                 && case.rounds.fixed_trials().is_none()
                 && assessment.trials == assessment.rounds.last(),
+            has_unknown_queue: status == Status::Inconclusive
+                && assessment
+                    .checks
+                    .iter()
+                    .any(|check| check.value == Err(Missing::Untested(Lack::Queue))),
+            utilization: assessment.utilization,
             budget_spent: match case.rounds.fixed_trials() {
                 Some(_) => 0.0,
                 None => f64::from(assessment.trials) / f64::from(assessment.rounds.last()),
@@ -120,6 +136,11 @@ impl Tested {
         self.is_exhausted && self.used < SHARE_OF_LIMIT
     }
 
+    /// Returns true if the two results are practically the same.
+    fn is_like(&self, other: &Tested) -> bool {
+        self.unmet == other.unmet && are_close(self.used, other.used)
+    }
+
     /// Whether both fail, but this one fails another threshold, too, or by far more.
     fn is_clearly_worse(&self, other: &Tested) -> bool {
         /// Steps change a setting by a factor of at least 2, so less than this may be chance.
@@ -129,6 +150,12 @@ impl Tested {
         let fails_more = self.unmet.iter().any(|it| !other.unmet.contains(it));
         both_fail && (fails_more || self.used > FACTOR * other.used)
     }
+}
+
+fn are_close(a: f64, b: f64) -> bool {
+    const TOLERANCE: f64 = 1.05;
+
+    a.max(b) <= TOLERANCE * a.min(b)
 }
 
 /// The assessment of a case, with the position by which results refer to it.
@@ -143,6 +170,8 @@ struct TriedValues {
     reference: f64,
     /// How far it may move from there toward better values, as a factor.
     reach: f64,
+    min_step: f64,
+    minimizes_capacity: bool,
     attempts: Vec<Attempt>,
 }
 
@@ -161,6 +190,8 @@ impl TriedValues {
             scale: series.scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
             reach: REACH_OF_BETTER,
+            min_step: MIN_STEP,
+            minimizes_capacity: minimizes_capacity(search),
             attempts: Vec::new(),
         }
     }
@@ -188,7 +219,15 @@ impl TriedValues {
             };
 
             let value = point.value.clone();
-            self.insert(Attempt { value, outcome });
+            let is_untestable = point.is_too_large
+                || outcome
+                    .as_ref()
+                    .is_ok_and(|tested| tested.has_unknown_queue);
+            self.insert(Attempt {
+                value,
+                outcome,
+                is_untestable,
+            });
         }
     }
 
@@ -240,9 +279,13 @@ impl TriedValues {
             .filter_map(|(position, it)| Some((position, it.tested()?)))
             .collect();
         let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
-            return self
-                .step_to(Side::Worse)
-                .or_else(|| self.step_to(Side::Better));
+            // A guess may be more capacity than the system allows.
+            let first = if self.minimizes_capacity {
+                Side::Better
+            } else {
+                Side::Worse
+            };
+            return self.step_to(first).or_else(|| self.step_to(Side::Better));
         };
 
         let between = |is_promising: fn(&Tested, &Tested) -> bool| {
@@ -252,8 +295,11 @@ impl TriedValues {
             pairs.find_map(|pair| self.next_to(pair[0].0, Side::Better))
         };
         let beyond = |position, end: &Tested, inner: Option<&(usize, &Tested)>, side| {
-            let is_safe_enough = side == Side::Worse && end.is_far_within();
-            if is_safe_enough || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
+            let is_pointless = match side {
+                Side::Worse => end.is_far_within() || self.has_useless_capacity(),
+                Side::Better => self.minimizes_capacity && end.unmet.contains(&None),
+            };
+            if is_pointless || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
                 return None;
             }
             self.next_to(position, side)
@@ -266,6 +312,37 @@ impl TriedValues {
                 between(|a, b| a.status != b.status || a.is_far_within() != b.is_far_within())
             })
             .or_else(|| beyond(last, best, tested.iter().nth_back(1), Side::Better))
+    }
+
+    /// Returns the outermost result on a side, and the nearest one at half or twice its value, if the
+    /// two are alike.
+    fn plateau(&self, side: Side) -> Option<(&Tested, &Tested)> {
+        let mut inward: Vec<&Attempt> = self.attempts.iter().collect();
+        if side == Side::Better {
+            inward.reverse();
+        }
+
+        let outer = inward.first()?;
+        let is_far = |ratio: f64| ratio.max(1.0 / ratio) >= MIN_STEP / STEP_TOLERANCE;
+        let inner = inward
+            .iter()
+            .find(|other| is_far(other.value.number / outer.value.number))?;
+        outer
+            .tested()
+            .zip(inner.tested())
+            .filter(|(outer, inner)| outer.is_like(inner))
+    }
+
+    /// Returns true if doubling the capacity changed nothing, because the machines were mostly idle
+    /// already, or because a hot key or another station is the bottleneck.
+    fn has_useless_capacity(&self) -> bool {
+        const MOSTLY_IDLE: f64 = 0.5;
+
+        let utilizations = self
+            .plateau(Side::Worse)
+            .and_then(|(more, less)| more.utilization.zip(less.utilization));
+        self.minimizes_capacity
+            && utilizations.is_some_and(|(more, less)| less < MOSTLY_IDLE || are_close(more, less))
     }
 
     /// A new value on one side of an attempt: halfway to its neighbor, or a step further if it has
@@ -309,7 +386,24 @@ impl TriedValues {
         } else {
             end / self.reference
         };
-        let step = distance.clamp(MIN_STEP, MAX_STEP);
+
+        // A plateau can end in a cliff, as when a TTL finally lifts the hit ratio above 99%. So it's
+        // crossed in a few long steps instead of ending the search.
+        let longest = match self.plateau(side) {
+            Some((outer, _)) if outer.status == Status::Fail && !self.minimizes_capacity => {
+                MAX_STEP.max(reach / distance)
+            }
+            _ => MAX_STEP,
+        };
+        let mut step = distance.clamp(self.min_step, longest);
+        if self.scale == Scale::Integer && end >= 1.0 {
+            step = step.max(if goes_down {
+                end / (end - 1.0)
+            } else {
+                (end + 1.0) / end
+            });
+        }
+
         let target = match goes_down {
             _ if distance * MIN_STEP > reach => return None,
             true if self.scale == Scale::Integer && end <= 1.0 => 0.0,
@@ -317,7 +411,7 @@ impl TriedValues {
             false if end == 0.0 => self.reference,
             false => end * step,
         };
-        self.new_value(target, STEP_TOLERANCE)
+        self.new_value(target, STEP_TOLERANCE.min(step.sqrt().sqrt()))
     }
 
     /// A round value near a number; `None` if it has been tried.
@@ -350,9 +444,14 @@ impl TriedValues {
             .iter()
             .filter(|it| closest.is_none() || it.outcome.is_ok());
         let by_number = |a: &&Attempt, b: &&Attempt| a.value.number.total_cmp(&b.value.number);
+        let status = if obstacle.is_some_and(|attempt| attempt.is_untestable) {
+            Status::Inconclusive
+        } else {
+            closest.map_or(Status::Fail, |(_, tested)| tested.status)
+        };
         Some(Solution {
             series: series.label.clone(),
-            status: closest.map_or(Status::Fail, |(_, tested)| tested.status),
+            status,
             best: best.map(|best| attempts[best].clone()),
             obstacle: obstacle.cloned(),
             on_worse_side: on_worse_side.cloned(),
@@ -370,12 +469,26 @@ pub struct SearchProgress {
 }
 
 impl SearchProgress {
-    /// A search that has tried nothing yet.
-    pub fn new(search: &Search) -> SearchProgress {
-        let tried = search.series.iter().map(|it| TriedValues::new(search, it));
-        SearchProgress {
-            tried: tried.collect(),
+    /// Starts a search whose series were loaded as these `cases`, and returns its first values.
+    pub fn start(search: &Search, cases: &[Case]) -> (SearchProgress, Vec<SearchValue>) {
+        let mut progress = SearchProgress { tried: Vec::new() };
+        let mut values = Vec::new();
+        for (position, series) in search.series.iter().enumerate() {
+            let mut tried = TriedValues::new(search, series);
+            let mut text = series.start.text.clone();
+            if let Some(guess) = first_guess(search, series, cases) {
+                tried.reference = guess;
+                tried.min_step = MIN_STEP_FROM_LOAD;
+                text = series.scale.write_near(guess, RESOLUTION);
+            }
+
+            progress.tried.push(tried);
+            values.push(SearchValue {
+                series: position,
+                text,
+            });
         }
+        (progress, values)
     }
 
     /// Adds the results of a step, with one assessment for each of its cases.
@@ -415,6 +528,8 @@ impl TimeSearch {
             reference: start.as_secs_f64(),
             // The start is only a guess, and the range limits the search.
             reach: f64::INFINITY,
+            min_step: MIN_STEP,
+            minimizes_capacity: false,
             attempts: Vec::new(),
         };
         TimeSearch {
@@ -440,6 +555,7 @@ impl TimeSearch {
     pub fn add(&mut self, time: Duration, case: &Case, assessment: &Assessment) {
         self.tried.insert(Attempt {
             value: number_of(time),
+            is_untestable: false,
             outcome: Tested::new(0, case, assessment),
         });
     }
@@ -454,9 +570,12 @@ impl TimeSearch {
             used,
             is_exhausted: false,
             budget_spent: 0.0,
+            has_unknown_queue: false,
+            utilization: None,
         };
         self.tried.insert(Attempt {
             value: number_of(time),
+            is_untestable: false,
             outcome: Ok(tested),
         });
     }
@@ -465,6 +584,7 @@ impl TimeSearch {
     pub fn refuse(&mut self, time: Duration, reason: String) {
         self.tried.insert(Attempt {
             value: number_of(time),
+            is_untestable: false,
             outcome: Err(reason),
         });
     }
@@ -506,7 +626,8 @@ pub struct Solutions {
 pub struct Solution {
     /// See [`Series::label`].
     pub series: String,
-    /// Whether some value passes, may pass, or none does.
+    /// Whether some value passes, may pass, or none does. If the next better value can't be
+    /// simulated, the limit is unknown, and the search is inconclusive.
     pub status: Status,
     /// The best value that passes.
     pub best: Option<Attempt>,
@@ -555,7 +676,11 @@ impl Solutions {
     /// The solutions as files and the library give them.
     pub fn values(&self) -> Vec<SolvedValue> {
         let value = |solution: &Solution| {
-            let best = solution.best.as_ref().map(|it| &it.value);
+            let best = solution
+                .best
+                .as_ref()
+                .filter(|_| solution.status == Status::Pass)
+                .map(|it| &it.value);
             let next = best.and(solution.obstacle.as_ref());
             SolvedValue {
                 case: solution.series.clone(),

@@ -212,6 +212,10 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     };
 
     let mut lines = vec![match &solution.best {
+        Some(best) if solution.status == Status::Inconclusive => format!(
+            "INCONCLUSIVE: {name} {} passes, but the limit is beyond what can be simulated",
+            number(&best.value)
+        ),
         Some(best) if has_no_limit(solutions, solution) => {
             let direction = if solutions.minimize { "down" } else { "up" };
             format!(
@@ -224,7 +228,11 @@ fn of_search(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
                 .obstacle
                 .iter()
                 .any(|it| it.has_status(Status::Inconclusive));
-            format!("{}: {}", sought(solutions, is_open), number(&best.value))
+            format!(
+                "{}: {}",
+                sought(solutions, is_open),
+                solved_value(run, solutions, best)
+            )
         }
         None => format!(
             "{}: no tested value of {name} from {} to {} {}",
@@ -265,10 +273,10 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     let mut parts = Vec::new();
     for solution in sorted.clone().take(MAX_SOLUTIONS) {
         let value = match (&solution.best, solution.status) {
+            (_, Status::Inconclusive) => "inconclusive".to_owned(),
             (Some(_), _) if has_no_limit(solutions, solution) => "no limit found".to_owned(),
             (Some(best), _) => number(&best.value),
-            (None, Status::Fail) => "none".to_owned(),
-            (None, _) => "inconclusive".to_owned(),
+            (None, _) => "none".to_owned(),
         };
         parts.push(format!(
             "{value} with {}",
@@ -301,6 +309,23 @@ fn of_several_searches(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         }
     }
     lines
+}
+
+/// Formats a solution. A number of machines comes with its cost, if that's known.
+fn solved_value(run: &DecidedRun, solutions: &Solutions, best: &Attempt) -> String {
+    let mut text = number(&best.value);
+    if let Ok(tested) = &best.outcome
+        && solutions.name == "machines"
+    {
+        text += " per replica";
+        if let Ok(cost) = run.candidate(tested.case).value(MetricKey::MONTHLY_COST) {
+            text += &format!(
+                ", for {} a month in total",
+                run.number_text(MetricKey::MONTHLY_COST, &cost)
+            );
+        }
+    }
+    text
 }
 
 fn has_no_limit(solutions: &Solutions, solution: &Solution) -> bool {

@@ -31,6 +31,7 @@ use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::resolve::plan::OVER_BUDGET;
 use crate::resolve::unknown_names::with_unknown_names;
 use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
@@ -256,7 +257,8 @@ impl ResolvedCases {
             let content = file_hashes.content_hash(&text, &self.cases[first..]);
             points.push(SearchPoint {
                 value,
-                cases: refusal.map_or(Ok(first..self.cases.len()), Err),
+                is_too_large: refusal.as_ref().is_some_and(|refusal| refusal.is_too_large),
+                cases: refusal.map_or(Ok(first..self.cases.len()), |refusal| Err(refusal.reason)),
                 content: content.with_label(&origin.point.label),
             });
         }
@@ -474,8 +476,14 @@ impl ResolvedCases {
     }
 }
 
-/// Why a case cannot be run, or exceeds a limit of its system; `None` if it is allowed.
-fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<String> {
+/// Why a search can't try a value.
+struct Refusal {
+    reason: String,
+    is_too_large: bool,
+}
+
+fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<Refusal> {
+    let mut is_too_large = false;
     let mut resolve_alone = || -> Result<Case, Diagnostics> {
         let file: ScenarioFile = document.deserialize()?;
         let case = resolve(&file, document, "", common)?;
@@ -483,19 +491,24 @@ fn refusal_of(document: &Document, common: &mut CommonInputs) -> Option<String> 
             std::slice::from_ref(&case),
             file.limits.operations,
             document,
-        )?;
+        )
+        .inspect_err(|_| is_too_large = true)?;
         Ok(case)
     };
 
-    match resolve_alone() {
+    let reason = match resolve_alone() {
         Ok(case) => {
-            let mut limits = case
-                .namespace_indices()
-                .flat_map(|it| exceeded_limits(&case, it));
-            limits.next().map(|limit| limit.text)
+            case.namespace_indices()
+                .flat_map(|index| exceeded_limits(&case, index))
+                .next()?
+                .text
         }
-        Err(errors) => errors.iter().next().map(|error| error.message.clone()),
-    }
+        Err(errors) => errors.iter().next()?.message.clone(),
+    };
+    Some(Refusal {
+        is_too_large: is_too_large || reason == OVER_BUDGET,
+        reason,
+    })
 }
 
 /// The assignments that turn the text of a sweep into the case at this point.

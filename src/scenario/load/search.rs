@@ -67,6 +67,8 @@ pub struct SearchPoint {
     pub value: SearchNumber,
     /// The positions of its cases, or why the scenario or its system does not allow it.
     pub cases: Result<Range<usize>, String>,
+    /// Whether it was refused only because it would take too long to simulate.
+    pub is_too_large: bool,
     /// Identifies its cases, whichever other values are loaded with it.
     pub content: ContentHash,
 }
@@ -81,16 +83,6 @@ pub struct SearchValue {
 }
 
 impl Search {
-    /// The values that load the same cases again.
-    pub fn values(&self) -> Vec<SearchValue> {
-        let mut values = Vec::new();
-        for (series, Series { points, .. }) in self.series.iter().enumerate() {
-            let texts = points.iter().map(|point| point.value.text.clone());
-            values.extend(texts.map(|text| SearchValue { series, text }));
-        }
-        values
-    }
-
     /// The key of its objective.
     pub(super) fn key(&self) -> &'static str {
         if self.minimize {

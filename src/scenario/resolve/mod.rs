@@ -20,7 +20,7 @@ mod miss_writers;
 mod namespaces;
 mod networks;
 mod peaks;
-mod plan;
+pub(crate) mod plan;
 mod prices;
 mod replicas;
 mod sites;

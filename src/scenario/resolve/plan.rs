@@ -14,6 +14,8 @@ use crate::text::{Diagnostic, Document};
 /// With fewer operations, the margins and the hottest keys alone would exceed the sample.
 const MIN_OPERATIONS: u64 = 1_000;
 
+pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";
+
 /// Plans the run of a valid case. `is_self_sized` says whether edgelag chose the duration.
 pub(super) fn plan_run(
     case: &Case,
@@ -36,7 +38,7 @@ pub(super) fn plan_run(
             document,
         ),
         Refusal::OverBudget { needed_effort } => Diagnostic::new_with_help(
-            "this traffic takes too long to simulate to a steady state",
+            OVER_BUDGET,
             traffic,
             format!("allow more time with --effort {needed_effort}"),
         ),
