@@ -5,11 +5,19 @@
     benches/audit/sampled_vs_full.py --seed 1 --count 200
     benches/audit/sampled_vs_full.py --seed 2 --count 11 --ratio 1000
     benches/audit/sampled_vs_full.py --seed 1 --show 17
+    benches/audit/sampled_vs_full.py --incidents --seed 3 --count 150
+    benches/audit/sampled_vs_full.py --incidents --seed 3 --count 30 --solve
 
 A metric differs if its two 95% intervals don't overlap and its values are more than 10% apart. A
 share is compared at its nearer end, so 99% and 98% differ. If that happens again with another seed,
 the disagreement is silent, and the benchmark fails. A sample may instead leave metrics out and call
 them inconclusive; the others must still agree.
+
+With --incidents, every scenario has busy queues, an incident, and thresholds. No threshold may pass
+in one run and fail in the other, and differing metrics are only counted.
+
+With --solve, the sample searches for the fewest machines. A full run must not fail with 2% more,
+nor pass with over 10% and over one machine fewer.
 
 Needs only the standard library.
 """
@@ -25,10 +33,13 @@ from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
+import incidents
 from audit import TARGET
 from traffic import SERVICE, draw, seconds, text_of
 
 SAMPLE, FULL_TRIALS, SAMPLED_TRIALS = 20_000, 4, 8
+# A tenth of the default sample, so that full runs stay affordable.
+INCIDENT_SAMPLE = 60_000
 TOLERANCE = 0.1
 # Smaller differences of times are below what summaries print.
 MIN_SECONDS = 1e-4
@@ -43,7 +54,8 @@ COMPARED = {
     "per_month": "cost",
 }
 OF_SERVERS = ("utilization", "queue_wait", "queue_rejections")
-OUTCOMES = ("agrees", "inconclusive", "not sampled", "SILENT", "ERROR")
+OUTCOMES = ("agrees", "inconclusive", "not sampled", "SILENT", "OPPOSITE", "ERROR")
+DEFECTS = OUTCOMES[3:]
 
 
 class RunError(Exception):
@@ -55,6 +67,8 @@ class Result:
     family: str
     outcome: str
     details: str = ""
+    compared: int = 0
+    differing: int = 0
 
 
 def run(edgelag, settings):
@@ -73,16 +87,20 @@ def run(edgelag, settings):
     return json.loads(done.stdout)
 
 
-def settings_of(edgelag, draft):
-    """Scales the service times so that the busiest servers have their utilization in calm times."""
+def settings_of(arguments, draft):
+    """Scales the service times so that the busiest servers have their utilization."""
     settings = draft.settings
     if draft.utilization is None:
         return settings
 
-    calm = {key: it for key, it in settings.items() if not key.startswith(("peak.", "fault."))}
-    calm |= {key: "1us" for key, it in calm.items() if it == SERVICE}
-    calm = {key: it for key, it in calm.items() if not key.endswith("queue")}
-    pilot = run(edgelag, calm | {"duration": "2s", "trials": 1, "sample": "off"})
+    idle = {key: "1us" if it == SERVICE else it for key, it in settings.items()}
+    idle = {key: it for key, it in idle.items() if not key.endswith("queue")} | {"trials": 1}
+    if arguments.incidents:
+        pilot = run(arguments.edgelag, idle | {"sample": INCIDENT_SAMPLE})
+    else:
+        calm = {key: it for key, it in idle.items() if not key.startswith(("peak.", "fault."))}
+        pilot = run(arguments.edgelag, calm | {"duration": "2s", "sample": "off"})
+
     loads = [it["value"] for it in pilot["estimates"] if it["metric"] == "utilization"]
     service = seconds(1e-6 * draft.utilization / max(loads))
     return {key: service if it == SERVICE else it for key, it in settings.items()}
@@ -131,14 +149,25 @@ def differences(full, sampled):
     return found
 
 
-def compare(edgelag, family, settings):
-    def full(seed):
-        return run(edgelag, settings | {"seed": seed, "trials": FULL_TRIALS, "sample": "off"})
+def opposite_verdicts(full, sampled):
+    pairs = zip(full["thresholds"], sampled["thresholds"], strict=True)
+    return [
+        f"{one['threshold']}: full {one['status']} ({one['value']}), sampled {other['value']}"
+        for one, other in pairs
+        if {one["status"], other["status"]} == {"pass", "fail"}
+    ]
 
-    def sample(seed):
-        return run(edgelag, settings | {"seed": seed, "trials": SAMPLED_TRIALS, "sample": SAMPLE})
 
-    sampled = sample(101)
+def run_full(arguments, settings, seed):
+    return run(arguments.edgelag, settings | {"seed": seed, "trials": FULL_TRIALS, "sample": "off"})
+
+
+def run_sampled(arguments, settings, seed):
+    return run(arguments.edgelag, settings | {"seed": 100 + seed, "trials": SAMPLED_TRIALS})
+
+
+def compare(arguments, family, settings):
+    sampled = run_sampled(arguments, settings, 1)
     if not sampled.get("sample"):
         return Result(family, "not sampled")
 
@@ -146,18 +175,57 @@ def compare(edgelag, family, settings):
     if outcome == "inconclusive" and not sampled["estimates"]:
         return Result(family, outcome)
 
-    first = differences(full(1), sampled)
-    second = differences(full(2), sample(102)) if first else {}
-    if confirmed := [text for key, text in second.items() if key in first]:
-        return Result(family, "SILENT", "; ".join(confirmed[:4]))
+    full = run_full(arguments, settings, 1)
+    if opposite := opposite_verdicts(full, sampled):
+        return Result(family, "OPPOSITE", "; ".join(opposite))
+
+    first = differences(full, sampled)
+    if arguments.incidents:
+        compared = estimates(full).keys() & estimates(sampled).keys()
+        return Result(family, outcome, compared=len(compared), differing=len(first))
+
+    if first:
+        second = differences(run_full(arguments, settings, 2), run_sampled(arguments, settings, 2))
+        if confirmed := [text for key, text in second.items() if key in first]:
+            return Result(family, "SILENT", "; ".join(confirmed[:4]))
     return Result(family, outcome)
 
 
+def compare_solutions(arguments, family, settings):
+    # Faults cause errors and latency that no capacity removes, so only the queues are judged.
+    thresholds = [text for text in settings["require"] if text.startswith("queue_wait")]
+    if "namespace.kv.queue" in settings:
+        thresholds.append("queue_rejections < 1%")
+    settings = settings | {"require": thresholds}
+
+    solved = run_sampled(arguments, settings | {"minimize": "machines"}, 1)["solved"][0].get("value")
+    if solved is None:
+        return Result(family, "inconclusive")
+
+    def statuses(machines):
+        results = run_full(arguments, settings | {"namespace.kv.machines": machines}, 1)
+        return {threshold["status"] for threshold in results["thresholds"]}
+
+    if "fail" in statuses(int(1.02 * solved)):
+        return Result(family, "OPPOSITE", f"{solved:.0f} machines are too few")
+    fewer = min(int(solved) - 2, math.ceil(solved / 1.1) - 1)
+    if fewer > 0 and statuses(fewer) == {"pass"}:
+        return Result(family, "SILENT", f"{solved:.0f} machines, but {fewer} suffice")
+    return Result(family, "agrees", f"{solved:.0f} machines")
+
+
+def scenario(arguments, number):
+    """Returns the family and the settings of a sampled scenario."""
+    source, sample = (incidents.draw, INCIDENT_SAMPLE) if arguments.incidents else (draw, SAMPLE)
+    family, draft = source(arguments.seed, number, arguments.ratio * sample)
+    return family, settings_of(arguments, draft) | {"sample": sample}
+
+
 def judge(arguments, number):
-    family, draft = draw(arguments.seed, number, arguments.ratio * SAMPLE)
+    family = "unknown"
     try:
-        settings = settings_of(arguments.edgelag, draft)
-        return compare(arguments.edgelag, family, settings)
+        family, settings = scenario(arguments, number)
+        return (compare_solutions if arguments.solve else compare)(arguments, family, settings)
     except RunError as error:
         is_refusal = "cannot be sampled" in str(error)
         return Result(family, "not sampled" if is_refusal else "ERROR", str(error))
@@ -182,6 +250,8 @@ def parse_arguments():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--count", type=int, default=22)
     parser.add_argument("--ratio", type=int, default=10, help="operations for each sampled one")
+    parser.add_argument("--incidents", action="store_true", help="busy queues in incidents")
+    parser.add_argument("--solve", action="store_true", help="with --incidents: compare searches")
     parser.add_argument("--show", type=int, metavar="NUMBER", help="print one scenario")
     return parser.parse_args()
 
@@ -189,20 +259,21 @@ def parse_arguments():
 def main():
     arguments = parse_arguments()
     if arguments.show is not None:
-        _, draft = draw(arguments.seed, arguments.show, arguments.ratio * SAMPLE)
-        print(text_of(settings_of(arguments.edgelag, draft) | {"sample": SAMPLE}))
+        print(text_of(scenario(arguments, arguments.show)[1]))
         return
 
     results = []
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         for result in pool.map(lambda number: judge(arguments, number), range(arguments.count)):
-            if result.outcome in ("SILENT", "ERROR"):
+            if result.outcome in DEFECTS:
                 print(f"{result.outcome}: --show {len(results)}: {result.details}", flush=True)
             results.append(result)
 
     print_table(results)
-    if any(result.outcome in ("SILENT", "ERROR") for result in results):
-        sys.exit("Not reached: no silent disagreement and no error")
+    if compared := sum(result.compared for result in results):
+        print(f"{sum(result.differing for result in results)} of {compared} estimates differ")
+    if any(result.outcome in DEFECTS for result in results):
+        sys.exit("Not reached: no disagreement and no error")
 
 
 if __name__ == "__main__":

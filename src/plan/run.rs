@@ -8,9 +8,9 @@ use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, is_sampled_early};
 use crate::tuning::{
-    BUDGET, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_UNDERESTIMATE,
-    MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
-    STALL_BUDGETS,
+    BUDGET, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_SHARE, MAX_FIRST_TRIALS,
+    MAX_OPERATIONS, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE,
+    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGETS,
 };
 use crate::work::{counted_work, estimate_events};
 
@@ -114,15 +114,12 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, Refusal>
             } else {
                 // More trials can't shrink the error of a sampled queue, but larger ones can.
                 let queues = QueueForecast::new(case);
-                let scale = if queues == QueueForecast::Busy {
-                    options.effort.max(1.0)
+                let operations = if queues == QueueForecast::Busy {
+                    options.effort.max(1.0) * BUSY_QUEUE_OPERATIONS
                 } else {
-                    1.0
+                    DEFAULT_OPERATIONS
                 };
-                (
-                    largest_full_trial(case, queues, options),
-                    scale * DEFAULT_OPERATIONS,
-                )
+                (largest_full_trial(case, queues, options), operations)
             };
             let is_large = case.operations() > sampled_above;
             Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))

@@ -282,6 +282,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         purge_repeat: _,
         // `traffic_settling_time` covers these.
         operation: _,
+        attempt: _,
         timeout: _,
         replica_service: _,
         cache_service: _,

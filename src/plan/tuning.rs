@@ -100,6 +100,10 @@ pub(crate) const LONGEST_DAILY_PERIOD: Duration = Duration::from_nanos(2 * 3_600
 /// time until an eviction varies too much: with 100, the p99 of staleness was 3.5% too long.
 pub(crate) const ENTRIES_OF_A_QUEUE: f64 = 200.0;
 
+/// The work of a sampled trial with busy queues. It sends about 50,000 requests through each of
+/// them during an incident, which gives the load to within half a percent.
+pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
+
 /// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
 /// those are 1% of the reads.
 pub(crate) const OPERATIONS_OF_A_HEDGER: f64 = 20_000.0;

@@ -32,7 +32,7 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&Sample>) -> f64 {
     let simulated = sample.map_or_else(|| case.operations(), |sample| sample.operations);
 
     let of_closed_loops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
-    per_operation * (simulated + of_closed_loops)
+    queue_overhead(case, sample) * per_operation * (simulated + of_closed_loops)
         + 2.0 * PER_MESSAGE * simulated_polls(case, simulated)
         + overhead(case)
 }
@@ -48,7 +48,16 @@ pub(crate) fn counted_work(case: &Case, events: f64) -> f64 {
         None if case.needs_time_order() => 2.0 * events,
         None => events,
     };
-    simulation + overhead(case)
+    queue_overhead(case, case.sample.as_deref()) * simulation + overhead(case)
+}
+
+/// Sampled queues about double the cost of an event.
+fn queue_overhead(case: &Case, sample: Option<&Sample>) -> f64 {
+    if sample.is_some() && case.has_queues() {
+        2.0
+    } else {
+        1.0
+    }
 }
 
 /// Returns the work to set up, save, and analyze a trial.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Case, Episode, Phase, SegmentPosition, Stage, TimeGrid};
+use edgelag_model::case::{Case, Episode, Phase, SegmentPosition, Stage, TimeGrid, Timing};
 
 use super::recovery::{Aftermath, aftermaths};
 use crate::scope::Scope;
@@ -73,6 +73,16 @@ impl Phases {
     /// Returns the segments of a phase, or none if the case lacks it.
     pub(crate) fn segments(&self, phase: &Phase) -> &[usize] {
         self.segments.get(phase).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns how long errors or a backlog last, if a cold start is the only incident.
+    pub(crate) fn cold_start_time(&self) -> Option<Duration> {
+        let ([episode], [aftermath]) = (self.grid.episodes(), &self.aftermaths[..]) else {
+            return None;
+        };
+        let is_cold_start = episode.is_step_change && !episode.has_permanent_fault;
+        Some(aftermath.error_time)
+            .filter(|&time| is_cold_start && Duration::ZERO < time && time < Duration::MAX)
     }
 
     /// Returns the phase that shows normal operation in a case with incidents.
@@ -221,6 +231,20 @@ impl<'a> PhaseTrials<'a> {
             .iter()
             .map(|&bin| self.grid.bin_width(bin).as_secs_f64())
             .sum()
+    }
+
+    /// Returns true if no fault affects the phase.
+    pub(crate) fn is_fault_free(&self) -> bool {
+        let case = self.whole.case;
+        let is_calm = self
+            .phase
+            .as_ref()
+            .is_some_and(|phase| matches!(phase.stage, Stage::Before | Stage::After));
+        case.faults.is_empty()
+            || (is_calm
+                && case.incidents().iter().all(|incident| {
+                    matches!(incident.timing, Timing::Fixed(_)) && !incident.is_permanent
+                }))
     }
 
     /// Adds the phase to a scope.

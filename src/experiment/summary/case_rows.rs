@@ -89,13 +89,18 @@ impl<'a> NamespaceTrials<'a> {
     ) -> NamespaceTrials<'a> {
         let outcome = period.whole;
         let namespace = &outcome.case.namespaces[index];
+        let mut sample = period.narrow(EffectiveSample::new(outcome, index));
+        if period.is_fault_free() {
+            sample = sample.with_queue_evidence(period.trials(), NamespaceIx::from_position(index));
+        }
+
         NamespaceTrials {
             period,
             index,
             namespace,
             tallies: period.trials().namespace_tallies(index),
             failures: failure_metrics.of_namespace(&namespace.name),
-            sample: period.narrow(EffectiveSample::new(outcome, index)),
+            sample,
             longest_stale: LongestStale::anywhere(outcome, NamespaceIx::from_position(index)),
         }
     }

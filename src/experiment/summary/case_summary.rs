@@ -2,7 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_base::{NamespaceIx, StationIx};
+use edgelag_base::{Duration, NamespaceIx, StationIx};
 use edgelag_model::case::{MetricKey, MetricName, Phase, Population, UnknownQueue};
 use edgelag_model::station::ServiceKind;
 use edgelag_stats::SampledEstimate;
@@ -33,6 +33,8 @@ pub struct CaseSummary {
     pub(crate) unknown_queue: Option<UnknownQueue>,
     /// The downtime of each namespace in each incident.
     pub outages: Vec<Outage>,
+    /// How long errors or a backlog last after a cold start, if they occur and then end.
+    pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
     /// The names of the faults that struck in any trial after the warm-up.
     pub(crate) observed_faults: FxHashSet<String>,
@@ -138,6 +140,7 @@ impl CaseSummary {
             outages,
             observed_faults: observed_faults(outcome),
             unseen_stalls: unseen_stalls(outcome),
+            cold_start_time: phases.cold_start_time(),
             overload: find_overload(outcome, phases),
             judged_phases: phases.judged(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),

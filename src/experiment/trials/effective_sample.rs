@@ -38,6 +38,8 @@ pub(crate) struct EffectiveSample {
     /// The share of requests that find a free server, at the location where it is lowest. Such a
     /// request starts a new busy period; all requests that queue behind it depend on it.
     idle_share: f64,
+    /// The requests that show that no queue was long enough to fail a write.
+    queue_observations: f64,
     weights: TypicalWeights,
     /// The operations that shares and percentiles are taken of.
     op: OpLabel,
@@ -108,6 +110,7 @@ impl EffectiveSample {
             faults: fault_windows(case, index).map(|windows| windows * trials),
             bursts: burst_windows(case, index) * trials,
             episodes: f64::INFINITY,
+            queue_observations: 0.0,
             idle_share: lowest_idle_share(outcome),
             weights,
             op: OpLabel::READ,
@@ -169,6 +172,7 @@ impl EffectiveSample {
             bursts: 0.0,
             episodes: f64::INFINITY,
             idle_share: 1.0,
+            queue_observations: 0.0,
             weights: TypicalWeights::ONE,
             op: OpLabel::READ,
             followed_weight: 1.0,
@@ -237,6 +241,48 @@ impl EffectiveSample {
         EffectiveSample {
             weights: self.weights.without_gaps(),
             ..self
+        }
+    }
+
+    /// Counts reads as evidence about write errors, in `trials` without any active fault.
+    ///
+    /// If only a long queue can make a write fail, every request through that queue tests it. So 200
+    /// writes among 50,000 reads can show an error rate below 0.1%.
+    pub(crate) fn with_queue_evidence(
+        self,
+        trials: &CaseTrials,
+        index: NamespaceIx,
+    ) -> EffectiveSample {
+        const MAX_OBSERVATIONS: f64 = 100_000.0;
+
+        let case = trials.case;
+        let namespace = &case.namespaces[index];
+        let busy_periods = |station| -> u64 {
+            let tallies = trials.station_tallies(station);
+            let has_rejected = tallies.iter().any(|tally| tally.refused > 0);
+            if has_rejected {
+                0
+            } else {
+                tallies.iter().map(|tally| tally.waits.count_up_to(0)).sum()
+            }
+        };
+        let stations = namespace
+            .placement
+            .at
+            .iter()
+            .flat_map(|&at| case.replica_stations(namespace, at));
+        let tail = Tail {
+            draws: MAX_OBSERVATIONS,
+            queue_wait: trials.longest_queue_wait(),
+        };
+
+        match stations.map(busy_periods).min() {
+            Some(fewest) if case.writes_meet_timeouts(index, tail) => EffectiveSample {
+                queue_observations: (fewest as f64 / self.weights.of(OpLabel::All))
+                    .min(MAX_OBSERVATIONS),
+                ..self
+            },
+            _ => self,
         }
     }
 
@@ -312,6 +358,11 @@ impl EffectiveSample {
             chances = scaled.min(operations as f64 / self.weight()).max(chances);
         }
 
+        if (metric, self.op) == (MetricName::ErrorRate, OpLabel::WRITE)
+            && counts.iter().all(|&(errors, _)| errors.into() == 0)
+        {
+            chances = chances.max(self.queue_observations);
+        }
         let follows_writes = matches!(metric, MetricName::StaleRate | MetricName::Behind);
 
         // `as` saturates, so infinity becomes the greatest integer.

@@ -28,6 +28,8 @@ pub struct Delays {
     /// From the start of an operation or flow to its last response, including network time,
     /// service, think time, waits, and retries.
     pub operation: Duration,
+    /// The part of that which one request takes, from its client and back.
+    pub attempt: Duration,
     /// How long a request can wait for a response that never comes.
     pub timeout: Duration,
     /// The service time of one read plus one write at a replica.
@@ -262,15 +264,20 @@ impl DelayEstimator<'_> {
             .and_then(|sessions| sessions.primary_after_write);
 
         delays.operation = delays.operation.max(operation);
+        delays.attempt = delays.attempt.max(self.attempt_time(clients, request));
         delays.timeout = delays.timeout.max(timeout.unwrap_or_default());
         delays.pin = delays.pin.max(pin.unwrap_or_default());
         delays.expiry = delays.expiry.max(self.longest(expires.as_ref()));
     }
 
+    fn attempt_time(&self, clients: &Population, request: Duration) -> Duration {
+        request + self.within_trial(self.longest(clients.access_delay.as_ref()) * 2)
+    }
+
     fn operation_time(&self, clients: &Population, request: Duration) -> Duration {
         let namespace = &self.case.namespaces[clients.namespace];
 
-        let mut time = request + self.within_trial(self.longest(clients.access_delay.as_ref()) * 2);
+        let mut time = self.attempt_time(clients, request);
         if let Some(retries) = clients.retries
             && namespace.may_fail
         {

@@ -81,6 +81,28 @@ impl Case {
         }
     }
 
+    /// Returns true if, without faults, a write fails only at a full queue or by exceeding the
+    /// assumptions of `tail`.
+    pub fn writes_meet_timeouts(&self, index: NamespaceIx, tail: Tail) -> bool {
+        /// A write can queue at its coordinator, and then at the other replicas.
+        const QUEUES_ON_PATH: u32 = 2;
+
+        let namespace = &self.namespaces[index];
+        if namespace.quota.is_some() || !self.bandwidths.is_empty() || namespace.policy.relays() {
+            return false;
+        }
+
+        let delays = Delays::bounded(self, index, tail.draws);
+        let longest = delays.attempt
+            + delays.replication.unwrap_or(Duration::MAX)
+            + (delays.replica_service + tail.queue_wait) * QUEUES_ON_PATH;
+        let timeouts = self
+            .clients(index)
+            .map(|clients| clients.timeout)
+            .chain([namespace.timeout, namespace.write_timeout]);
+        timeouts.flatten().all(|timeout| longest < timeout)
+    }
+
     /// Whether a flow cannot fail for a cause, or with [`Stat::Rate`] for any cause.
     pub fn rules_out_failures(&self, flow: &Flow, cause: Stat) -> bool {
         let is_asked = |it: FlowFailure| cause == Stat::Rate || cause == it.into();

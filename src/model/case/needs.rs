@@ -338,7 +338,10 @@ impl Needs {
             needs.depend_on(Dependence::MeasuredHedges);
         }
 
-        if policy.hedge().is_some() {
+        // Hedges at a quantile add a fixed fraction of requests, however long the waits are.
+        if policy.hedges_by_quantile() {
+            needs.disturb(Disturbance::Variation, "hedged reads");
+        } else if policy.hedge().is_some() {
             needs.disturb(Feedback, "hedged reads");
         }
         if policy.has_opaque_lags() {
@@ -361,7 +364,7 @@ impl Needs {
             // A repair concerns only the key that was read.
             Some(Coupling::Repairs) => {
                 needs.add(&[TimeOrder]);
-                needs.disturb(Irregularity, "read repair");
+                needs.disturb(Disturbance::Variation, "read repair");
             }
             Some(
                 Coupling::SharedConfirmations

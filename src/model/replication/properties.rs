@@ -98,6 +98,15 @@ impl Policy {
         }
     }
 
+    /// Returns true if a request can go to several replicas, and wait for the fastest of them.
+    #[inline]
+    pub fn may_await_quorum(&self) -> bool {
+        !self.coordinator_stores()
+            || self
+                .election()
+                .is_some_and(|election| !election.is_promotion())
+    }
+
     /// Whether the sender retries a write that an overloaded replica has rejected, until the
     /// replica has stored it. Followers always catch up this way. Quorum coordinators and central
     /// stores rely on repair instead.

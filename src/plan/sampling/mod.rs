@@ -184,10 +184,9 @@ impl Planner<'_> {
             .namespace_indices()
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
         if is_cold && self.has_busy_queues && has_unlimited_caches && case.faults.is_empty() {
-            let operations = self.operations / 2.0;
             sample.unsampled_until =
-                (Time::ZERO + self.time_for(operations)).min(sample.periods[0].times.end);
-            sample.operations += operations;
+                (Time::ZERO + self.time_for(self.operations)).min(sample.periods[0].times.end);
+            sample.operations += self.operations;
         }
     }
 

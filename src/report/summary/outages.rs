@@ -74,6 +74,11 @@ impl Damage {
         }
 
         let mut headlines = Vec::from_iter(has_downtime.then(|| details.remove(0)));
+        if let [case] = cases[..]
+            && !has_downtime
+        {
+            headlines.extend(cold_start_latency(run, case));
+        }
         let loses_writes = cases.iter().any(|&case| {
             run.candidate(case)
                 .value(MetricKey::LOST_WRITES)
@@ -113,6 +118,21 @@ fn for_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
         2 => format!("In both cases, {sentence}"),
         _ => format!("In all cases, {sentence}"),
     }
+}
+
+/// A cold start has no earlier phase to compare its latency with, so no finding mentions it.
+fn cold_start_latency(run: &DecidedRun, case: usize) -> Option<String> {
+    let candidate = run.candidate(case);
+    let time = candidate.cases[0]
+        .summary
+        .cold_start_time
+        .filter(|_| candidate.case().has_queues())?;
+    let latency = candidate.value(MetricKey::READ_P99).ok()?;
+    Some(format!(
+        "Requests queue for the first {}, with a read latency p99 of {}",
+        amount(MetricKey::RECOVERY, time.as_secs_f64()),
+        run.number_text(MetricKey::READ_P99, &latency)
+    ))
 }
 
 /// Returns `None` unless an incident puts acknowledged writes at risk.

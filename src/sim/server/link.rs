@@ -42,7 +42,10 @@ impl<'a> Link<'a> {
                 mean: time.as_secs_f64(),
                 times: None,
             };
-            now + queue.admit(now, service, copies).unwrap_or_default().wait
+            now + queue
+                .admit(now, service, copies, None)
+                .unwrap_or_default()
+                .wait
         } else if now < trial.case.queues_begin {
             now
         } else {

@@ -7,12 +7,12 @@ use slab::Slab;
 use edgelag_base::{Duration, KeyId, StationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
 use edgelag_model::sharding::Balance;
-use edgelag_model::station::{ServiceKind, StationSpec};
+use edgelag_model::station::{ServerRole, ServiceKind, StationSpec};
 
 use crate::context::Context;
 use crate::counters::{LoadWeight, Segmented, StationTally};
 use crate::event::{Event, JobId};
-use crate::server::sampled_queue::{SampledQueue, Service};
+use crate::server::sampled_queue::{QuorumWaits, SampledQueue, Service};
 use crate::server::task::{Job, ReplicaJob, Submission, Task};
 use crate::trial::Trial;
 use crate::trial::sample::Copies;
@@ -98,6 +98,7 @@ impl<'a> Station<'a> {
     pub(super) fn submit(
         &mut self,
         context: &mut Context,
+        peers: &mut QuorumWaits,
         task: Task,
         job: impl FnOnce() -> Job,
     ) -> Submission {
@@ -105,8 +106,15 @@ impl<'a> Station<'a> {
         self.count_demand(context, task);
 
         if let Some(queue) = &mut self.sampled {
-            let Some(admission) = queue.admit(now, service(self.spec, task.work), task.copies)
-            else {
+            let policy = &self.trial.case.namespaces[task.copies.namespace].policy;
+            let is_in_quorum =
+                policy.may_await_quorum() && ServerRole::Replicas.kinds().contains(&task.work);
+            let Some(admission) = queue.admit(
+                now,
+                service(self.spec, task.work),
+                task.copies,
+                is_in_quorum.then_some(peers),
+            ) else {
                 return self.reject(now, task);
             };
             let begins = now + admission.wait;
@@ -348,14 +356,17 @@ impl Station<'_> {
         } = service;
         let requests = copies.weight(self.trial, scheduled);
         let weight = self.stratum_weight(copies, scheduled, requests);
-        let simultaneous =
-            self.stratum_weight(copies, scheduled, copies.at_once(self.trial, scheduled));
-        self.tally.count_service(
-            begins..now,
-            weight,
-            simultaneous.factor,
-            lane == Lane::Background,
-        );
+        let at_once = copies.at_once(self.trial, scheduled);
+        let simultaneous = self.stratum_weight(copies, scheduled, at_once).factor;
+
+        // A window's work belongs to its own period, even if a backlog delays it into the next one.
+        let times = if requests > at_once {
+            scheduled..scheduled + now.since(begins)
+        } else {
+            begins..now
+        };
+        self.tally
+            .count_service(times, weight, simultaneous, lane == Lane::Background);
 
         if scheduled < begins && lane == Lane::Foreground {
             let machine = self.spec.sharding.machine_of(copies.key);

@@ -10,7 +10,7 @@ use crate::counters::{NamespaceTally, Segmented, StationTally};
 use crate::event::JobId;
 use crate::server::link::Link;
 use crate::server::pool::Station;
-use crate::server::sampled_queue::SampledQueue;
+use crate::server::sampled_queue::{QuorumWaits, SampledQueue};
 use crate::server::task::{Job, Submission, Task};
 use crate::trial::Trial;
 use crate::trial_error::{Excess, TrialError};
@@ -22,6 +22,7 @@ pub(crate) struct Stations<'a> {
     all: Vec<Station<'a>>,
     /// By location; empty if the case has neither stations nor limited links.
     pub(super) links: Vec<Link<'a>>,
+    quorum_waits: QuorumWaits,
     /// Number of waiting requests at all stations together.
     waiting: u64,
     /// Set as soon as more requests wait than the case allows.
@@ -93,7 +94,11 @@ impl<'a> Stations<'a> {
         task: Task,
         job: impl FnOnce() -> Job,
     ) -> Submission {
-        let submission = self.update(index, |station| station.submit(context, task, job));
+        let station = &mut self.all[index];
+        self.waiting -= station.waiting;
+        let submission = station.submit(context, &mut self.quorum_waits, task, job);
+        self.waiting += station.waiting;
+
         if self.waiting > context.trial.case.limits.waiting && self.overflow.is_none() {
             self.overflow = self.describe_overflow(context);
         }

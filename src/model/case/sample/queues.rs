@@ -165,14 +165,6 @@ impl Congestion {
                 .is_some_and(|slots| rejected(slots) > MAX_REJECTED),
         }
     }
-
-    /// Returns the mean wait in seconds of the requests that do wait, short of an overload.
-    fn conditional_wait(&self, size: QueueSize, service: f64) -> f64 {
-        /// Closer to capacity, the backlog dominates, and all replicas share that.
-        const MIN_SPARE_CAPACITY: f64 = 0.1;
-
-        service / (2.0 * size.concurrency * (1.0 - self.utilization).max(MIN_SPARE_CAPACITY))
-    }
 }
 
 /// Decides the [`QueueModel`] of each resource of a case.
@@ -202,7 +194,7 @@ impl<'a> QueueRules<'a> {
         let size = self.case.queue_size(resource);
         let burst = self.largest_burst(resource, load.service);
         let congestion = Congestion::new(size, load.peak_busy.max(load.busy * self.swing), burst);
-        let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource, |_| true);
+        let negligible_wait = NEGLIGIBLE_WAIT * self.shortest_trip(resource);
         let holds_up_copies = self.further_copies(resource) * load.service > negligible_wait;
         let is_scattered = size.sharding.balance == Balance::Scattered;
         if congestion.waiting_probability <= MAX_WAITING
@@ -223,7 +215,7 @@ impl<'a> QueueRules<'a> {
             Disturbance::Variation
         };
         let mean_wait =
-            congestion.waiting_probability * congestion.conditional_wait(size, load.service);
+            congestion.waiting_probability * load.service / (2.0 * (size.concurrency - load.busy));
 
         let reason = if is_scattered {
             "with hot keys on unknown machines".to_owned()
@@ -232,17 +224,12 @@ impl<'a> QueueRules<'a> {
         } else if is_near_limit && !follows_load {
             "near or above the limit".to_owned()
         } else if congestion.may_reject && self.retries_meet_full_queue(size, load.service) {
-            "with retries that don't back off".to_owned()
+            "with a short queue and quick retries".to_owned()
         } else if burst > self.max_burst(resource, load.service) {
             "with batches, purges or joint expiries".to_owned()
         } else if holds_up_copies {
             "with writes that go to several replicas".to_owned()
-        } else if mean_wait
-            > NEGLIGIBLE_WAIT
-                * self.shortest_trip(resource, |namespace| {
-                    !follows_load || may_race_replicas(namespace)
-                })
-        {
+        } else if !follows_load && mean_wait > negligible_wait {
             "with replicas so close together".to_owned()
         } else if self.is_visited_twice(resource) {
             "if they serve both caches and replicas".to_owned()
@@ -283,7 +270,7 @@ impl<'a> QueueRules<'a> {
     /// Returns the largest burst that drains within one service time, or that network delays hide.
     fn max_burst(&self, resource: Resource, service: f64) -> f64 {
         let concurrency = self.case.queue_size(resource).concurrency;
-        let trip = self.shortest_trip(resource, |_| true);
+        let trip = self.shortest_trip(resource);
         match resource {
             Resource::Servers(_) if trip.is_finite() => {
                 concurrency * (NEGLIGIBLE_WAIT * trip / service).max(1.0)
@@ -298,6 +285,8 @@ impl<'a> QueueRules<'a> {
     fn retries_meet_full_queue(&self, size: QueueSize, service: f64) -> bool {
         /// Longer queues fill up only in an overload, and then stay full anyway.
         const SHORT_QUEUE: u32 = 100;
+        /// New arrivals keep a queue full for several times as long as it takes to drain.
+        const DRAINS_TO_FORGET: f64 = 5.0;
 
         let Some(slots) = size.slots.filter(|&slots| slots < SHORT_QUEUE) else {
             return false;
@@ -308,7 +297,7 @@ impl<'a> QueueRules<'a> {
             .populations
             .iter()
             .filter_map(|clients| clients.retries);
-        rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < drain_time)
+        rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < DRAINS_TO_FORGET * drain_time)
     }
 
     /// The copies of one write that queue behind the first one.
@@ -382,10 +371,8 @@ impl<'a> QueueRules<'a> {
 
     /// The shortest trip between two replicas that send each other requests through a resource, in
     /// seconds; infinite if there are none.
-    fn shortest_trip(&self, resource: Resource, includes: impl Fn(&Namespace) -> bool) -> f64 {
-        let namespaces = self
-            .namespaces_behind(resource)
-            .filter(|&index| includes(&self.case.namespaces[index]));
+    fn shortest_trip(&self, resource: Resource) -> f64 {
+        let namespaces = self.namespaces_behind(resource);
         let trips =
             namespaces.flat_map(|it| self.case.trips_between_replicas(&self.case.namespaces[it]));
         trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
@@ -579,16 +566,6 @@ impl Case {
         }
         fetches
     }
-}
-
-/// Returns true if a request can wait for a quorum. Replicas get the same requests, so their waits
-/// are correlated, and the fastest ones aren't as fast as independent queues would suggest.
-fn may_race_replicas(namespace: &Namespace) -> bool {
-    let policy = &namespace.policy;
-    !policy.coordinator_stores()
-        || policy
-            .election()
-            .is_some_and(|election| !election.is_promotion())
 }
 
 /// The highest rate of any stream that follows the day, divided by its mean rate; at least 1.

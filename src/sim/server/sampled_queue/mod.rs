@@ -11,6 +11,7 @@
 
 mod backlog;
 mod estimator;
+mod quorum_waits;
 mod shadow;
 
 use std::collections::VecDeque;
@@ -25,15 +26,18 @@ use edgelag_model::sharding::Balance;
 use edgelag_model::station::{StationOwner, ample_servers};
 
 use crate::server::sampled_queue::backlog::{Backlog, Conditions};
+use crate::server::sampled_queue::quorum_waits::RandomWait;
 use crate::server::sampled_queue::shadow::{STEPS_PER_VISIT, ServiceMix, ShadowQueue, Traffic};
 use crate::trial::Trial;
 use crate::trial::sample::Copies;
 
+pub(super) use quorum_waits::QuorumWaits;
 pub(super) use shadow::Service;
 
 /// The queues of a station or link in a sampled trial.
 pub(super) struct SampledQueue<'a> {
     trial: &'a Trial<'a>,
+    resource: Resource,
     size: QueueSize,
     /// The busiest group is first.
     groups: Vec<MachineGroup>,
@@ -75,6 +79,7 @@ impl<'a> SampledQueue<'a> {
         let size = trial.case.queue_size(resource);
         SampledQueue {
             trial,
+            resource,
             size,
             groups: MachineGroup::partition(trial, size),
             mix: ServiceMix::default(),
@@ -92,11 +97,14 @@ impl<'a> SampledQueue<'a> {
     }
 
     /// Offers a request to its machine. Returns `None` if that machine's queue is full.
+    ///
+    /// Pass `peers` if the request may also wait at other replicas.
     pub(super) fn admit(
         &mut self,
         now: Time,
         service: Service<'a>,
         copies: Copies,
+        peers: Option<&mut QuorumWaits>,
     ) -> Option<Admission> {
         let Some(elapsed) = self.seconds_since_last_arrival(now) else {
             return Some(Admission::default());
@@ -138,11 +146,16 @@ impl<'a> SampledQueue<'a> {
         self.peak_utilization = self.peak_utilization.max(busiest.lower_bound());
 
         let fluid_wait = fluid_wait?;
-        let random = self.visit_shadow(now, own, machine, conditions.slowdown)?;
+        let (random, random_length) = self.visit_shadow(now, own, machine, conditions.slowdown);
+        let random_wait = match (peers, QueueBias::for_trial(self.trial.number)) {
+            (Some(peers), QueueBias::Pessimistic) => peers.share(copies, random)?,
+            _ => random.seconds?,
+        };
+
         let fluid_length = fluid_wait / self.seconds_per_request(conditions.slowdown);
         Some(Admission {
-            wait: random.wait.max(from_seconds(fluid_wait)),
-            queue_length: random.queue_length.max(fluid_length as u64),
+            wait: from_seconds(random_wait.max(fluid_wait)),
+            queue_length: random_length.max(fluid_length as u64),
         })
     }
 
@@ -232,14 +245,18 @@ impl<'a> SampledQueue<'a> {
         slowdown * self.mix.mean() / self.size.concurrency
     }
 
+    /// Returns the wait at a machine's shadow queue, and that queue's length.
     fn visit_shadow(
         &mut self,
         now: Time,
         group: usize,
         machine: u32,
         slowdown: f64,
-    ) -> Option<Admission> {
-        let burst_seconds = self.burst * self.seconds_per_request(slowdown);
+    ) -> (RandomWait, u64) {
+        // A request meets a random part of a burst of random size.
+        let ahead = self.burst * self.rng.random::<f64>() * self.rng.random::<f64>();
+        let extra_work = ahead * self.seconds_per_request(slowdown);
+
         let MachineGroup {
             backlog, shadows, ..
         } = &mut self.groups[group];
@@ -250,27 +267,27 @@ impl<'a> SampledQueue<'a> {
         if ample_servers(utilization * self.size.concurrency) + self.burst <= self.size.concurrency
         {
             shadow.clear();
-            return Some(Admission::default());
+        } else {
+            let background = self.background.filter(|write| write.mean > 0.0);
+            shadow.advance(
+                now,
+                &Traffic {
+                    utilization,
+                    mix: &self.mix,
+                    slowdown,
+                    background,
+                },
+                &mut self.rng,
+            );
         }
 
-        let background = self.background.filter(|write| write.mean > 0.0);
-        shadow.advance(
-            now,
-            &Traffic {
-                utilization,
-                mix: &self.mix,
-                slowdown,
-                background,
-            },
-            &mut self.rng,
-        );
-
-        // A request meets a random part of a burst of random size.
-        let extra_work = burst_seconds * self.rng.random::<f64>() * self.rng.random::<f64>();
-        Some(Admission {
-            wait: from_seconds(shadow.wait(extra_work)?),
-            queue_length: shadow.length(),
-        })
+        let wait = RandomWait {
+            resource: self.resource,
+            at: now,
+            utilization,
+            seconds: shadow.wait(extra_work),
+        };
+        (wait, shadow.length())
     }
 }
 
