@@ -132,6 +132,16 @@ def cache_traffic():
     return chosen_metrics("hit ratio", "origin requests")
 
 
+def capacity():
+    """The results of `tools/validation/capacity.py`."""
+    rows = []
+    for path in sorted((ROOT / "results/validation/capacity").glob("*/comparison.csv")):
+        for row in read_csv(path):
+            values = [with_unit(row[column], row["unit"]) for column in ("predicted", "measured")]
+            rows.append([path.parent.name, row["metric"], *values, row["verdict"].lower()])
+    return markdown(["system", "metric", "predicted", "measured", "verdict"], rows)
+
+
 def flows():
     """The failed flows, their retries and the times that they needed among these results."""
     return chosen_metrics("failed flows", "retries", "longest")
@@ -221,6 +231,7 @@ TABLES = {
     "real-systems": real_systems,
     "failovers": failovers,
     "cache-traffic": cache_traffic,
+    "capacity": capacity,
     "flows": flows,
     "pbs": pbs,
     "presets": presets,

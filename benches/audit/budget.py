@@ -8,12 +8,15 @@
 Each preset runs its starter file at three workloads. Each cell has the CPU seconds per case on one
 thread. Defects are bold: a refusal, over twice the budget or 1 GB, and an inconclusive result. For
 presets, that includes thresholds at twice the reported values, as in length.py.
+
+Each capacity task also runs as a search, and with a hundred times the traffic, keys, and machines.
 """
 
 import argparse
 import os
 import subprocess
 import tempfile
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -66,6 +69,26 @@ def scenario_row(arguments, scenario):
     return [str(result.cases), describe(result)]
 
 
+def task_row(arguments, task):
+    """Returns the total CPU seconds and the peak memory of each run."""
+    [namespace] = tomllib.loads(task.read_text())["namespace"].values()
+    keys = namespace["keys"]
+    count = keys["count"] if isinstance(keys, dict) else keys
+    larger = [
+        "traffic=100x",
+        f"keys.count={100 * count}",
+        f"machines={100 * namespace.get('machines', 1)}",
+    ]
+
+    cells = []
+    for settings in (["minimize=off"], ["minimize=machines"], ["minimize=off", *larger]):
+        result = run(arguments, task, *(f"--set={setting}" for setting in settings))
+        cost = f"{result.cpu_seconds:.1f} s, {result.peak_bytes / 1e6:.0f} MB"
+        defect = result.error or (result.is_inconclusive and "inconclusive")
+        cells.append(f"{cost}, **{defect}**" if defect else cost)
+    return cells
+
+
 def print_table(arguments, folder, columns, row):
     files = sorted((ROOT / folder).glob("*.toml"), key=lambda file: file.stem)
     files = [file for file in files if not arguments.names or file.stem in arguments.names]
@@ -87,6 +110,7 @@ def main():
     arguments = parser.parse_args()
 
     print_table(arguments, "scenarios", ["scenario", "cases", "CPU s per case"], scenario_row)
+    print_table(arguments, "tests/it/capacity", ["task", "verdict", "search", "100×"], task_row)
     print_table(arguments, "src/scenario/presets", ["preset", *WORKLOADS], preset_row)
 
 

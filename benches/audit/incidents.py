@@ -37,7 +37,9 @@ def add_system(draft, kind):
     draft.kv({"keys": {"count": pick([30_000, 300_000]), "popularity.zipf": pick([0, 0.7, 0.9])}})
 
     machines, concurrency = pick([(1, 1), (1, 8), (1, 64), (3, 2), (8, 1), (8, 4), (20, 2)])
-    service = pick([SERVICE, {"exponential.mean": SERVICE}, {"lognormal": {"median": SERVICE, "sigma": 0.7}}])
+    service = pick(
+        [SERVICE, {"exponential.mean": SERVICE}, {"lognormal": {"median": SERVICE, "sigma": 0.7}}]
+    )
     draft.kv({"machines": machines, "concurrency": concurrency, "service": service})
     if draft.maybe(0.4):
         draft.kv({"queue": pick([10, 100, 2_000])})

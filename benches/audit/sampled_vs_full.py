@@ -198,7 +198,9 @@ def compare_solutions(arguments, family, settings):
         thresholds.append("queue_rejections < 1%")
     settings = settings | {"require": thresholds}
 
-    solved = run_sampled(arguments, settings | {"minimize": "machines"}, 1)["solved"][0].get("value")
+    solved = run_sampled(arguments, settings | {"minimize": "machines"}, 1)["solved"][0].get(
+        "value"
+    )
     if solved is None:
         return Result(family, "inconclusive")
 

@@ -13,7 +13,7 @@ pub mod price;
 pub mod quota;
 pub mod replication;
 pub mod retransmission;
-pub mod sharding;
+
 pub mod station;
 pub mod topology;
 pub mod workload;

@@ -71,7 +71,7 @@ impl RunPlan {
 
         let events = estimate_events(case, sample.as_deref());
         let affordable = budget(case) / events;
-        let first = (FIRST_SHARE * affordable).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS) as u32;
+        let first = ((FIRST_SHARE * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
 
         let effort = f64::from(first) * events / (max_overdraft(case) * BUDGET);
         if options.is_self_sized && effort > options.effort.max(1.0) {
@@ -138,7 +138,8 @@ fn largest_full_trial(case: &Case, queues: QueueForecast, options: RunOptions) -
 
     // The trial size at which the first round takes this many budgets.
     let within_budgets = |budgets: f64| {
-        budgets * BUDGET * case.operations() / (MIN_FIRST_TRIALS * estimate_events(case, None))
+        budgets * BUDGET * case.operations()
+            / (f64::from(MIN_FIRST_TRIALS) * estimate_events(case, None))
     };
 
     let effort = options.effort.max(1.0);

@@ -19,8 +19,8 @@ pub(crate) const STALL_BUDGETS: f64 = 1.5;
 pub(crate) const FIRST_SHARE: f64 = 1.0 / 32.0;
 
 /// The limits of the number of trials in the first round.
-pub(crate) const MIN_FIRST_TRIALS: f64 = 4.0;
-pub(crate) const MAX_FIRST_TRIALS: f64 = 10.0;
+pub(crate) const MIN_FIRST_TRIALS: u32 = 4;
+pub(crate) const MAX_FIRST_TRIALS: u32 = 10;
 
 /// A trial can cost this many times its prediction. If that could exceed the budget, a pilot
 /// measures the cost before the rest of the first round runs.

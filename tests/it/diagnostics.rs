@@ -537,10 +537,10 @@ warning: the upper tier's TTL of 1m limits the effect of shorter edge TTLs on `p
 4 | cache.edge.ttl = '5s'
   |                  ^^^^
 warning: offered load exceeds capacity: the load on the servers of `db` in IAD is 2.00; the queue grows without bound
- --> s.toml:9:11
+ --> s.toml:9:15
   |
 9 | concurrency = 1
-  |           ^
+  |               ^
 warning: system limit violated: `prefs` has an edge TTL of 5s; the minimum is 30s (developers.cloudflare.com/kv, limits and API, 2026)
  --> s.toml:1:1
   |

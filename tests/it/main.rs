@@ -22,6 +22,7 @@ mod any_of;
 mod cache;
 /// Measurements as a part of a scenario.
 mod calibrate;
+mod capacity;
 /// Exit codes, streams and the results folder, tested with the built program.
 mod command;
 /// Comparisons of variants.
@@ -43,6 +44,7 @@ mod histories;
 /// Untrusted folders and files.
 mod hostile;
 mod incidents;
+mod json_results;
 /// The lessons of the playground.
 mod lessons;
 /// The public interface of the library.

@@ -676,11 +676,10 @@ impl Solutions {
     /// The solutions as files and the library give them.
     pub fn values(&self) -> Vec<SolvedValue> {
         let value = |solution: &Solution| {
-            let best = solution
-                .best
-                .as_ref()
-                .filter(|_| solution.status == Status::Pass)
-                .map(|it| &it.value);
+            let best = match solution.status {
+                Status::Pass => solution.best.as_ref().map(|attempt| &attempt.value),
+                Status::Inconclusive | Status::Fail => None,
+            };
             let next = best.and(solution.obstacle.as_ref());
             SolvedValue {
                 case: solution.series.clone(),
@@ -738,6 +737,8 @@ mod tests {
         oracle: impl Fn(f64) -> Option<Tested>,
     ) -> TriedValues {
         let mut tried = TriedValues {
+            min_step: MIN_STEP,
+            minimizes_capacity: false,
             reach: REACH_OF_BETTER,
             minimize,
             scale: scale.clone(),
@@ -750,6 +751,7 @@ mod tests {
             let number = text.parse().unwrap();
             let unit = "1";
             tried.insert(Attempt {
+                is_untestable: false,
                 value: SearchNumber { text, number, unit },
                 outcome: oracle(number).ok_or_else(String::new),
             });
@@ -773,6 +775,8 @@ mod tests {
             unmet,
             used: used[0].max(used[1]),
             is_exhausted: false,
+            has_unknown_queue: false,
+            utilization: None,
             budget_spent: 0.0,
         }
     }

@@ -4,7 +4,7 @@
 
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::{MetricKey, MetricName, Phase, Reach, Resource, Stage};
-use edgelag_plan::offered_load::estimate_loads;
+use edgelag_plan::offered_load::{FULL_LOAD, estimate_loads};
 
 use super::utilization::LoadSeries;
 use crate::incidents::phases::Phases;
@@ -122,8 +122,6 @@ fn excess_demand(
 /// slowly for a trial to show it. The offered load is an estimate, so the trials must confirm it.
 fn is_fully_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
     const MIN_DEMAND: f64 = 0.98;
-    /// Mean service times are computed numerically.
-    const PRECISION: f64 = 1e-3;
 
     let case = trials.case;
     let measured = series.load(&series.all());
@@ -138,7 +136,7 @@ fn is_fully_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries)
         .queue_size(Resource::Servers(station))
         .total_concurrency();
     let offered = estimate_loads(case).stations[station].uncached / capacity;
-    (offered - 1.0).abs() < PRECISION
+    (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered)
 }
 
 /// Detects a demand so close to capacity that only its queue gives it away. The `waiting_clients`

@@ -24,6 +24,7 @@ mod rounds;
 mod routing;
 mod sample;
 mod sessions;
+mod sharding;
 mod shortcuts;
 mod sites;
 mod slices;

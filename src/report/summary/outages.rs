@@ -76,6 +76,7 @@ impl Damage {
         let mut headlines = Vec::from_iter(has_downtime.then(|| details.remove(0)));
         if let [case] = cases[..]
             && !has_downtime
+            && run.candidate(case).case().has_queues()
         {
             headlines.extend(cold_start_latency(run, case));
         }
@@ -123,10 +124,7 @@ fn for_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
 /// A cold start has no earlier phase to compare its latency with, so no finding mentions it.
 fn cold_start_latency(run: &DecidedRun, case: usize) -> Option<String> {
     let candidate = run.candidate(case);
-    let time = candidate.cases[0]
-        .summary
-        .cold_start_time
-        .filter(|_| candidate.case().has_queues())?;
+    let time = candidate.cases[0].summary.cold_start_time?;
     let latency = candidate.value(MetricKey::READ_P99).ok()?;
     Some(format!(
         "Requests queue for the first {}, with a read latency p99 of {}",

@@ -1,10 +1,9 @@
 //! Resolves `concurrency`, `service` and `queue` of namespaces, cache tiers and sites into stations.
 
-use edgelag_base::{Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
+use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
-use edgelag_model::sharding::Sharding;
 use edgelag_model::station::{
-    ServerRole, ServiceKind, ServiceSpec, ServiceTimes, StationOwner, StationSpec,
+    ServerRole, ServiceKind, ServiceSpec, ServiceTimes, Sharding, StationOwner, StationSpec,
 };
 
 use crate::spec::OptionalValue;
@@ -69,7 +68,7 @@ impl ServerSettings {
             concurrency: self.concurrency,
             service: self.service.clone(),
             mean_service: ServiceKind::ALL.map(|kind| {
-                let mean_nanos = self.service.of(kind)?.clamped_mean(Duration::MAX);
+                let mean_nanos = self.service.of(kind)?.mean();
                 Some(mean_nanos / 1e9)
             }),
             // Without a limit on the servers, nothing waits.

@@ -24,7 +24,7 @@ impl<'a> Link<'a> {
         rules: Option<&QueueRules>,
         at: LocationIx,
     ) -> Link<'a> {
-        let rules = rules.filter(|_| trial.case.bandwidth(at).is_some());
+        let rules = trial.case.bandwidth(at).and(rules);
         Link {
             free: Time::MIN,
             egress: Segmented::new(0, &trial.grid),

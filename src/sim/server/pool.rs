@@ -6,8 +6,7 @@ use slab::Slab;
 
 use edgelag_base::{Duration, KeyId, StationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
-use edgelag_model::sharding::Balance;
-use edgelag_model::station::{ServerRole, ServiceKind, StationSpec};
+use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationSpec};
 
 use crate::context::Context;
 use crate::counters::{LoadWeight, Segmented, StationTally};
@@ -70,7 +69,7 @@ impl<'a> Station<'a> {
         index: StationIx,
     ) -> Station<'a> {
         let spec = &trial.case.stations[index];
-        let rules = rules.filter(|_| spec.concurrency.is_some());
+        let rules = spec.concurrency.and(rules);
         let machines = if rules.is_some() {
             1
         } else {

@@ -16,7 +16,7 @@ const REPORT = "out/report.html";
 
 /** Shortens runs that take several seconds. Those with faults or peaks need their full duration. */
 const SHORTER = {
-  "capacity-plan": "--set warmup=10s --set duration=30s",
+  "capacity-plan": "--set sample=100000",
   "capacity-plan-cheapest": "--set warmup=30s --set duration=2min",
   "edge-cache-ttl": "--set duration=20min",
   "global-kv": "--set warmup=10s --set duration=30s",

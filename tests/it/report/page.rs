@@ -170,7 +170,7 @@ fn the_page_joins_the_blocks_of_the_terminal() {
     let folder = Folder::empty();
     let run = folder.edgelag("run -o out --trials 2 --require write.p50<9s");
     let run = run.arg(root().join("scenarios/capacity-plan.toml"));
-    let text = run.set("warmup=10s").set("duration=30s").run().stdout();
+    let text = run.set("sample=20000").run().stdout();
     assert!(text.matches("\n─").count() > 1, "{text}");
 
     let page = folder.text("out/report.html");

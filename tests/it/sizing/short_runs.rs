@@ -7,6 +7,7 @@ use serde_json::Value;
 use edgelag_test_support::repository::root;
 
 use crate::edgelag::Folder;
+use crate::json_results::{assert_covers, metric, run, wide_interval};
 
 /// The name, verdict, and true value of each scenario.
 const QUESTIONS: [(&str, &str, f64); 10] = [
@@ -26,39 +27,8 @@ fn scenario(name: &str) -> String {
     std::fs::read_to_string(root().join(format!("tests/it/sizing/{name}.toml"))).unwrap()
 }
 
-fn run(scenario: &str, options: &str) -> Value {
-    let folder = Folder::empty().file("s.toml", scenario);
-    let ran = folder
-        .edgelag(&format!("run s.toml --format json {options}"))
-        .run();
-    assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
-    ran.json()
-}
-
 fn first_threshold(scenario: &str, options: &str) -> Value {
     run(scenario, options)["thresholds"][0].take()
-}
-
-fn metric<'a>(results: &'a Value, name: &str) -> &'a Value {
-    let mut metrics = results["metrics"].as_array().unwrap().iter();
-    metrics
-        .find(|entry| entry["metric"] == name)
-        .unwrap_or_else(|| panic!("no `{name}` in {results}"))
-}
-
-/// Returns the confidence interval at twice its width, which chance practically never exceeds.
-fn wide_interval(entry: &Value) -> std::ops::RangeInclusive<f64> {
-    let [value, low, high] = ["value", "ci_lo", "ci_hi"]
-        .map(|field| entry[field].as_f64().unwrap_or_else(|| panic!("{entry}")));
-    2.0 * low - value..=2.0 * high - value
-}
-
-#[track_caller]
-fn assert_covers(entry: &Value, truth: f64) {
-    assert!(
-        wide_interval(entry).contains(&truth),
-        "{truth} is not in {entry}"
-    );
 }
 
 fn assert_right_verdicts(seed: u32) {

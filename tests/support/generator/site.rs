@@ -25,7 +25,10 @@ pub(super) fn sites(context: &Context) -> Part {
 
 /// Settings for the servers of a namespace's own replicas.
 pub(super) fn own_servers(context: &Context) -> Part {
-    let own = servers(context, ["read", "write"]);
+    let own = all([
+        servers(context, ["read", "write"]),
+        maybe(30, set("machines", one_of([2, 3]))),
+    ]);
     maybe(50, context.feature(Feature::Servers, own))
 }
 

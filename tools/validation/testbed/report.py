@@ -23,6 +23,7 @@ PACKAGES = [
     "etcd-server",
     "nats-server",
     "memcached",
+    "haproxy",
     "nginx",
     "varnish",
     "libcaffeine-java",
@@ -31,7 +32,7 @@ PACKAGES = [
 
 COLUMNS = ["metric", "unit", "predicted", "±", "measured", "±", "difference", "allowed", "verdict"]
 # From shares, seconds and rates to the units of the table.
-FACTORS = {"%": 100, "ms": 1000, "s": 1, "/s": 1, "per flow": 1}
+FACTORS = {"%": 100, "ms": 1000, "s": 1, "/s": 1, "per flow": 1, "requests": 1}
 CURVE_COLUMNS = ["curve", "source", "time_s", "share", "standard_error"]
 
 

@@ -17,8 +17,9 @@ use crate::case::needs::{Disturbance, Needs};
 use crate::case::{Case, MetricKey, Namespace, Population, Stat};
 use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::ReplicaLags;
-use crate::sharding::{Balance, Sharding};
-use crate::station::{ServerRole, ServiceKind, StationOwner, waiting_probability};
+use crate::station::{
+    Balance, ServerRole, ServiceKind, Sharding, StationOwner, waiting_probability,
+};
 use crate::workload::OpKind;
 
 /// A queue is quiet if at most this share of requests waits, which no percentile up to p99.9 shows.

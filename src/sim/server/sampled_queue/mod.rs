@@ -22,8 +22,7 @@ use rand::RngExt;
 use edgelag_base::{Duration, Rng, RngStream, Time};
 use edgelag_model::case::{Load, QueueBias, QueueRules, QueueSize, Resource};
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::sharding::Balance;
-use edgelag_model::station::{StationOwner, ample_servers};
+use edgelag_model::station::{Balance, StationOwner, ample_servers};
 
 use crate::server::sampled_queue::backlog::{Backlog, Conditions};
 use crate::server::sampled_queue::quorum_waits::RandomWait;

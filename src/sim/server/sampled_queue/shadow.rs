@@ -195,10 +195,11 @@ impl ShadowQueue {
         self.saved_steps += STEPS_PER_VISIT;
         if (utilization - self.settled_utilization).abs() > NOTABLE_CHANGE * utilization.max(1.0) {
             self.settled_utilization = utilization;
-            let to_fill = self
-                .slots
-                .filter(|_| utilization > 1.0)
-                .map_or(0, u64::from);
+            let to_fill = if utilization > 1.0 {
+                self.slots.map_or(0, u64::from)
+            } else {
+                0
+            };
             let slots = u64::from(self.concurrency) + self.length().abs_diff(to_fill);
             self.saved_steps += SETTLING_STEPS_PER_SLOT * slots as f64;
         }

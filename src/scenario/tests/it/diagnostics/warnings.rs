@@ -293,7 +293,7 @@ fn few_percentiles_say_little_about_the_mean() {
         warnings(&service_time("p50 = '12ms', p90 = '500ms'")),
         str![[r#"
 `site.store.service.read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean determines server utilization: add `mean`, or else `p75`
-offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
+offered load exceeds capacity: the load on the servers of origin is 1.66; the queue grows without bound
 
 "#]],
     );

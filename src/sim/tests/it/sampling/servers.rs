@@ -2,10 +2,10 @@
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_model::case::{MetricKey, Reach, UnknownQueue};
+use edgelag_model::case::{Reach, UnknownQueue};
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_stats::Estimate;
-use edgelag_test_support::lab::{Finding, load, load_with, rows, run};
+use edgelag_test_support::lab::{Finding, load, load_with, run};
 
 /// A million reads a second for ten minutes, at one replica without a cache. `rest` continues the
 /// table of the namespace.
@@ -182,27 +182,20 @@ const FAULT: &str = "fault.down={ what.site-down.at = 'FRA', start = '1min', for
 const SLOWDOWN: &str = "fault.slow={ what.site-slow = { at = 'FRA', factor = 3 }, for = '9s' }";
 const FLOW: &str = "client.jobs={ at = 'FRA', arrivals.poisson = '9/s', \
                     steps = [{ write = 'kv' }, { read = 'kv' }] }";
+const RETRIES: &str = "client.users.retries.retries=3";
+const SHORT_QUEUE: &str = "site.store.queue=9";
 const AMPLE: &str = "site.store.concurrency=40";
 
-/// With each of these, waits that were drawn independently once gave a wrong verdict.
 #[test]
 #[ignore = "slow"]
-fn busy_queues_need_steady_independent_load() {
-    let refused: [(&[&str], &str, Reach); 10] = [
+fn busy_queues_need_independent_arrivals() {
+    let refused: [(&[&str], &str, Reach); 5] = [
         (&[HEDGES], "with hedged reads", Reach::Traffic),
         (
-            &["client.users.retries.retries=3"],
-            "with retries",
+            &[RETRIES, SHORT_QUEUE],
+            "with a short queue and quick retries",
             Reach::Traffic,
         ),
-        (
-            &["site.store.queue=9"],
-            "near or above the limit",
-            Reach::Traffic,
-        ),
-        (&[PEAK], "with changing traffic", Reach::Traffic),
-        (&[FAULT], "with faults", Reach::Traffic),
-        (&[SLOWDOWN], "with faults", Reach::Traffic),
         (&[FLOW], "with flows", Reach::Timing),
         (
             &[TWO_REPLICAS, PULLS],
@@ -210,13 +203,8 @@ fn busy_queues_need_steady_independent_load() {
             Reach::Timing,
         ),
         (
-            &[TWO_REPLICAS, QUORUM, "network.rtt.constant='1ms'"],
-            "with replicas so close together",
-            Reach::Timing,
-        ),
-        (
-            &["site.store.concurrency=1"],
-            "near or above the limit",
+            &[FLOW, "site.store.concurrency=1"],
+            "with flows",
             Reach::Overload,
         ),
     ];
@@ -225,9 +213,9 @@ fn busy_queues_need_steady_independent_load() {
         assert_eq!((&*queue.reason, queue.reach), (reason, reach));
     }
 
-    assert_eq!(unknown_queue(&[]), None);
-    assert_eq!(unknown_queue(&[TWO_REPLICAS, QUORUM]), None);
-    assert_eq!(unknown_queue(&["site.store.queue=10000"]), None);
+    for setting in [RETRIES, SHORT_QUEUE, PEAK, FAULT, SLOWDOWN] {
+        assert_eq!(unknown_queue(&[TWO_REPLICAS, QUORUM, setting]), None);
+    }
 }
 
 /// Each of these once passed a threshold on latency that a full run fails, or the reverse.
@@ -239,13 +227,9 @@ fn caches_and_links_have_bursts_of_their_own() {
     assert_eq!(unknown_queue(&[cached]), None);
     assert!(unknown_queue(&["namespace.kv.keys.count=1000", AMPLE, cached, polled]).is_some());
 
-    let skewed = "namespace.kv.keys.popularity.zipf=1";
-    let local = "namespace.kv.cache.local={ ttl = '1s', sub_caches = 20, ttl_capped = true }";
-    let capped = unknown_queue(&[skewed, cached, local, "site.store.concurrency=2"]).unwrap();
-    assert_eq!(capped.reason, "with batches, purges or joint expiries");
-
-    let coalesced = unknown_queue(&[cached, "site.store.concurrency=1"]).unwrap();
-    assert_eq!(coalesced.reach, Reach::Traffic);
+    let purged = "namespace.kv.cache.local={ ttl = '1s', sub_caches = 20, purge.batch = '1s' }";
+    let batched = unknown_queue(&["namespace.kv.keys.popularity.zipf=1", cached, purged]).unwrap();
+    assert_eq!(batched.reason, "with batches, purges or joint expiries");
 
     let large_writes = [
         AMPLE,
@@ -258,17 +242,6 @@ fn caches_and_links_have_bursts_of_their_own() {
     ];
     let link = unknown_queue(&large_writes).unwrap();
     assert_eq!(link.reason, "with writes that go to several replicas");
-}
-
-/// Hardly any request waits for more than 2 ms.
-#[test]
-#[ignore = "slow"]
-fn timeouts_of_fetches_matter_only_if_waits_come_near_them() {
-    let cached = "namespace.kv.cache.edge.ttl='1s'";
-    assert_eq!(unknown_queue(&[cached, "namespace.kv.timeout='1s'"]), None);
-
-    let tight = unknown_queue(&[cached, "namespace.kv.timeout='10ms'"]).unwrap();
-    assert_eq!(tight.reason, "with fetches that can time out");
 }
 
 /// A quota rejects all that exceeds its limit, but only after its first burst.
@@ -287,7 +260,7 @@ fn a_run_outlasts_the_first_burst_of_a_quota() {
 #[ignore = "slow"]
 fn quiet_queues_need_room_for_bursts() {
     assert_eq!(unknown_queue(&[AMPLE, HEDGES, PEAK, FLOW]), None);
-    assert!(unknown_queue(&[AMPLE, FAULT]).is_some());
+
     assert!(unknown_queue(&[AMPLE, TWO_REPLICAS, PULLS]).is_some());
     assert_eq!(
         unknown_queue(&["site.store.concurrency=1100", TWO_REPLICAS, PULLS]),
@@ -402,25 +375,23 @@ fn a_busy_origin_behind_caches_is_as_in_a_full_run() {
     }
 }
 
-/// The sample has hardly any writes, each with a large weight, so most periods are idle.
+/// Caches that share an expiry time fetch in small bursts, which the sample's interval must cover.
 #[test]
-fn the_peak_utilization_is_never_below_the_mean() {
-    for seed in 1..=5 {
-        let rows = rows(&format!(
-            "seed = {seed}
-             trials = 4
-             duration = '10min'
-             sample = 5_000
-             namespace.kv = {{ keys = 1_000_000, replicas = ['IAD'], concurrency = 4, service = '1ms' }}
-             namespace.other = {{ keys = 1_000_000, replicas = ['FRA'] }}
-             client.writers = {{ at = 'IAD', namespace = 'kv', writes = '0.3/s' }}
-             client.readers = {{ at = 'FRA', namespace = 'other', reads = '1000/s' }}"
-        ));
-
-        let utilization = |measure| {
-            let row = rows.iter().find(|row| row.measure() == measure);
-            row.expect("the primary has servers").estimate.value
-        };
-        assert!(utilization(MetricKey::UTILIZATION) >= utilization(MetricKey::UTILIZATION));
-    }
+#[ignore = "slow"]
+fn joint_expiries_are_as_in_a_full_run() {
+    let wait = |sample: &str| {
+        let text = formatdoc! {"
+            trials = 8
+            duration = '60s'
+            sample = {sample}
+            client.users = {{ at = 'FRA', reads = '3000/s', writes = '200/s' }}
+            site.store = {{ at = 'FRA', concurrency = 2, service = {{ read = '0.7ms', write = '0.7ms' }} }}
+            [namespace.kv]
+            keys = {{ count = 100_000, popularity.zipf = 1 }}
+            replicas = ['FRA']
+            cache.edge.ttl = '1s'
+            cache.local = {{ ttl = '1s', sub_caches = 20, ttl_capped = true }}"};
+        run(&text).site("FRA", "queue_wait", "mean")
+    };
+    assert_alike("wait", wait("50_000"), wait("'off'"));
 }

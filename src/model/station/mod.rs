@@ -1,6 +1,8 @@
 //! Pools of servers. Queueing theory calls a pool and its queue together a *station*. A station
 //! serves requests in order of arrival.
 
+mod sharding;
+
 use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
@@ -13,7 +15,7 @@ use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 
-use crate::sharding::Sharding;
+pub use sharding::{Balance, Sharding};
 
 edgelag_base::named! {
     /// The kinds of work that servers do.

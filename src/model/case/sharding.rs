@@ -1,0 +1,82 @@
+//! Derives from the workload how evenly a replica's machines are loaded.
+
+use edgelag_base::NamespaceIx;
+
+use crate::case::{Case, Population};
+use crate::station::{Balance, Sharding};
+use crate::workload::{Popularity, PopularitySpec};
+
+impl Sharding {
+    /// Shards each replica of a namespace over this many machines, which must not be zero.
+    pub fn new(case: &Case, index: NamespaceIx, machines: u32) -> Sharding {
+        if machines == 1 {
+            return Sharding::ONE_MACHINE;
+        }
+        Sharding {
+            machines,
+            balance: Balance::new(case, index, machines),
+        }
+    }
+
+    /// Estimates the busiest machine's requests relative to the average machine's, or returns 1
+    /// if the busiest machine is unknown.
+    pub fn imbalance(self, popularity: &Popularity) -> f64 {
+        if self.balance != Balance::Ranked {
+            return 1.0;
+        }
+        popularity.mean_over_requests(|keys, _| self.relative_load(keys, &(0..1)))
+    }
+}
+
+impl Balance {
+    fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
+        /// With this many keys per machine, one more key makes no difference.
+        const MANY_KEYS: usize = 100;
+        /// An arbitrary subset of the keys needs far more, because its error is a square root.
+        const MANY_KEYS_IN_SUBSET: usize = 10_000;
+
+        let namespace = &case.namespaces[index];
+        let names_keys = |clients: &Population| {
+            clients.trace.is_some() || clients.streams.iter().any(|stream| stream.key().is_some())
+        };
+        let own_keys = case
+            .clients(index)
+            .flat_map(|clients| clients.read_keys.iter().chain(&clients.write_keys));
+        let mut popularities = own_keys
+            .clone()
+            .map(|keys| &keys.popularity)
+            .chain([namespace.catalog.popularity()]);
+        let is_unranked = |popularity: &Popularity| match popularity.spec() {
+            PopularitySpec::Uniform | PopularitySpec::Zipf(_) => false,
+            PopularitySpec::HotSpot { keys, operations } => operations < keys,
+            PopularitySpec::Latest { .. } => true,
+        };
+        if case.clients(index).any(names_keys) || popularities.clone().any(is_unranked) {
+            return Balance::Scattered;
+        }
+
+        let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
+        let uses_subsets = namespace.policy.splits_keys(&namespace.placement)
+            || steps.any(|step| step.key.of > 1)
+            || own_keys.clone().any(|keys| keys.home.is_some());
+        let enough_keys = if uses_subsets {
+            MANY_KEYS_IN_SUBSET
+        } else {
+            MANY_KEYS
+        };
+        let is_uniform = popularities.all(|popularity| {
+            matches!(
+                popularity.spec(),
+                PopularitySpec::Uniform | PopularitySpec::Zipf(0.0)
+            )
+        });
+
+        if is_uniform && namespace.catalog.count() >= enough_keys * machines as usize {
+            Balance::Even
+        } else if uses_subsets || own_keys.clone().any(|keys| keys.order.is_some()) {
+            Balance::Scattered
+        } else {
+            Balance::Ranked
+        }
+    }
+}

@@ -1,0 +1,269 @@
+//! Capacity plans at production rates, with default settings.
+//!
+//! Each scenario file derives its expected result in a comment.
+
+use serde_json::Value;
+
+use edgelag_test_support::repository::root;
+
+use crate::edgelag::Folder;
+use crate::json_results::{assert_covers, metric, run};
+
+fn task(name: &str) -> String {
+    std::fs::read_to_string(root().join(format!("tests/it/capacity/{name}.toml"))).unwrap()
+}
+
+fn status(results: &Value) -> &Value {
+    &results["thresholds"][0]["status"]
+}
+
+fn value(results: &Value, name: &str) -> f64 {
+    metric(results, name)["value"].as_f64().unwrap()
+}
+
+fn error(scenario: &str) -> String {
+    Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr()
+}
+
+/// The load keeps 24 servers busy.
+const STORE: &str = "namespace.kv = { keys = 100_000, replicas = ['IAD'], machines = 10, concurrency = 4, service = '2ms' }
+    client.app = { at = 'IAD', reads = '12000/s', timeout = '1s' }";
+
+#[test]
+#[ignore = "slow"]
+fn searches_find_the_fewest_machines() {
+    for (name, machines) in [("peak", 9.0), ("daily-curve", 9.0), ("region-loss", 10.0)] {
+        let results = run(&task(name), "--minimize machines");
+        assert_eq!(results["solved"][0]["value"], machines, "{name}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cold_cache_passes_narrowly() {
+    let results = run(&task("cold-cache"), "");
+    assert_eq!(status(&results), "pass");
+    assert_covers(metric(&results, "read.p99"), 0.88);
+    assert!(
+        results["summary"]
+            .to_string()
+            .contains("Requests queue for the first")
+    );
+
+    assert_eq!(
+        status(&run(&task("cold-cache"), "--set concurrency=24")),
+        "fail"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn caches_absorb_part_of_a_peak() {
+    const KEYS: u32 = 5_000_000;
+    let popularity = |rank: u32| f64::from(rank).powf(-0.9);
+    let total: f64 = (1..=KEYS).map(popularity).sum();
+    let rates = (1..=KEYS).map(|rank| 150_000.0 * popularity(rank) / total);
+    let fetches: f64 = rates.map(|rate| rate / (1.0 + 60.0 * rate)).sum();
+
+    let results = run(
+        &task("sale"),
+        "--set users.at=IAD --set ramp=0s --set machines=20",
+    );
+    assert_eq!(status(&results), "pass");
+    assert!((value(&results, "origin_requests") / fetches - 1.0).abs() < 0.02);
+}
+
+/// The peak brings 1.8 times the capacity. Its backlog drains at 40%, which takes twice as long.
+#[test]
+#[ignore = "slow"]
+fn an_overload_leaves_a_backlog_at_any_scale() {
+    for scale in [1, 100] {
+        let options = format!("--set traffic={scale}x --set machines={}", 10 * scale);
+        let results = run(
+            &format!("{STORE}\npeak.sale = {{ for = '1h', factor = 3 }}"),
+            &options,
+        );
+        assert_covers(metric(&results, "utilization"), 1.8);
+        assert_covers(metric(&results, "read.longest_outage"), 3.0 * 3_600.0);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_bounded_queue_sheds_the_excess() {
+    for slots in [20, 1_000] {
+        let results = run(
+            &format!("{STORE}\npeak.sale = {{ for = '10min', factor = 2.5 }}"),
+            &format!("--set queue={slots}"),
+        );
+        assert_covers(metric(&results, "read.error_rate"), 1.0 - 1.0 / 1.5);
+    }
+}
+
+/// One key gets 5% of the reads, so its machine gets 14.5% instead of 10%.
+#[test]
+#[ignore = "slow"]
+fn a_hot_key_loads_one_machine() {
+    let scenario = STORE.replace(
+        "100_000",
+        "{ count = 100_000, popularity.hot-spot = { keys = 0.00001, operations = 0.05 } }",
+    );
+    for options in ["--set sample=off", "--duration 10min --set sample=100000"] {
+        assert_covers(
+            metric(
+                &run(&scenario, &format!("--trials 6 {options}")),
+                "utilization",
+            ),
+            0.87,
+        );
+    }
+}
+
+/// The crowd adds 600 reads/s to a machine with 1,200 of its 2,000.
+#[test]
+#[ignore = "slow"]
+fn a_flash_crowd_loads_the_machine_of_its_key() {
+    let crowd = "flash.news = { key = 77, rate = '600/s', for = '10s' }, timeout";
+    let results = run(
+        &STORE.replace("timeout", crowd),
+        "--trials 4 --duration 30s",
+    );
+    assert_covers(metric(&results, "utilization"), 0.9);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_load_of_exactly_one_is_an_overload() {
+    let scenario = STORE.replace("service =", "service.exponential.mean =");
+    let results = run(
+        &scenario,
+        "--set machines=1 --set concurrency=24 --require read.p99<1h",
+    );
+    assert_eq!(results["thresholds"][0]["reason"], "overloaded");
+}
+
+/// A sample can't reproduce this queue, because clients hedge.
+fn hedged_peak() -> String {
+    STORE.replace("timeout", "hedge.after = '10ms', timeout")
+        + "\npeak.sale = { for = '1h', factor = 3 }\nsample = 20_000\ntrials = 4"
+}
+
+#[test]
+fn the_offered_load_fails_a_threshold_without_the_queue() {
+    assert_eq!(
+        status(&run(&hedged_peak(), "--require utilization<80%")),
+        "fail"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_does_not_report_the_edge_of_the_model() {
+    let results = run(
+        &hedged_peak(),
+        "--require error_rate<5% --minimize concurrency",
+    );
+    assert_eq!(results["solved"][0]["status"], "inconclusive");
+    assert!(results["solved"][0]["value"].is_null());
+}
+
+#[test]
+fn a_search_stops_once_capacity_has_no_effect() {
+    let folder = Folder::empty().file("s.toml", STORE);
+    folder
+        .edgelag("run s.toml -o out --trials 2 --require read.p50<1ms --minimize machines")
+        .run()
+        .exits(1);
+    assert!(
+        folder.json("out/run.json")["cases"]
+            .as_array()
+            .unwrap()
+            .len()
+            <= 10
+    );
+}
+
+/// At the daily peak, the surviving replica gets 3/s × 2 / 1.2 × 1 s of work for 10 servers.
+#[test]
+#[ignore = "slow"]
+fn an_incident_strikes_at_the_daily_peak() {
+    for (hour, incident) in [
+        (
+            16,
+            "fault.loss = { what.replica-down.at = 'SJC', for = '30min' }",
+        ),
+        (
+            3,
+            "fault.slow = { what.site-slow = { at = 'SJC', factor = 2 }, for = '30min' }",
+        ),
+        (9, "peak.sale = { factor = 2, for = '30min' }"),
+    ] {
+        let scenario = format!(
+            "namespace.kv = {{ keys = 1000, replicas = ['SJC', 'SEA'], replication = 'multi-primary', concurrency = 10, service = '1s' }}
+            client.users = {{ at = ['SJC', 'SEA'], reads = '3/s', day.sine = {{ peak = '{hour}h', night = 0.2 }} }}
+            {incident}"
+        );
+        assert_covers(metric(&run(&scenario, "--trials 4"), "utilization"), 0.5);
+    }
+}
+
+/// Requests fail only during the one second of detection.
+#[test]
+fn clients_fail_over_to_a_region_without_clients() {
+    for cache in ["", ", cache.edge = { ttl = '10s', purge = {} }"] {
+        let scenario = format!(
+            "namespace.kv = {{ keys = 10, replicas = ['IAD', 'ORD'], replication = 'multi-primary'{cache} }}
+            client.app = {{ at = 'IAD', reads = '20/s', writes = '2/s' }}
+            fault.outage = {{ what.site-down = {{ at = 'IAD', clients = 'next-nearest' }}, for = '60s' }}"
+        );
+        let results = run(&scenario, "--trials 8 --require stale_rate<20%");
+        assert_covers(metric(&results, "read.error_rate"), 1.0 / 60.0);
+        assert_eq!(status(&results), "pass");
+    }
+}
+
+/// 100 writes/s × 3 copies × 10 ms keep a quarter of 12 nodes busy.
+#[test]
+fn a_cluster_is_replicas_times_machines() {
+    let cluster = |nodes: &str| {
+        format!(
+        "namespace.kv = {{ keys = 12_000, system = 'cassandra-local-quorum', concurrency = 1, service.write = '10ms', {nodes} }}
+        client.app = {{ at = 'FRA', writes = '100/s' }}"
+    )
+    };
+
+    let advice = error(&cluster("replicas.FRA = 12, replication.quorum.n = 3"));
+    assert!(
+        advice.contains("list 3 replicas and set machines = 4"),
+        "{advice}"
+    );
+    let results = run(&cluster("replicas.FRA = 3, machines = 4"), "--trials 4");
+    assert_covers(metric(&results, "utilization"), 0.25);
+}
+
+#[test]
+fn machines_need_something_to_shard() {
+    for (settings, message) in [
+        (
+            "system = 'postgres-sync', machines = 2",
+            "raise `concurrency`",
+        ),
+        ("system = 'etcd', machines = 2", "raise `concurrency`"),
+        (
+            "replicas = ['IAD'], machines = 2",
+            "no effect without `concurrency`",
+        ),
+        ("replicas = ['IAD'], machines = 0", "from 1 to 4000"),
+        ("replicas = ['IAD'], servers = 2", "did you mean `machines`"),
+    ] {
+        let text = error(&format!(
+            "namespace.kv = {{ keys = 10, {settings} }}\nclient.app = {{ at = 'IAD', reads = '1/s' }}"
+        ));
+        assert!(text.contains(message), "{text}");
+    }
+}

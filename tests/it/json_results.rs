@@ -1,0 +1,36 @@
+//! Runs a scenario, and checks the metrics in its JSON output.
+
+use serde_json::Value;
+
+use crate::edgelag::Folder;
+
+pub(crate) fn run(scenario: &str, options: &str) -> Value {
+    let folder = Folder::empty().file("s.toml", scenario);
+    let ran = folder
+        .edgelag(&format!("run s.toml --format json {options}"))
+        .run();
+    assert!(!ran.stdout().is_empty(), "{}", ran.stderr());
+    ran.json()
+}
+
+pub(crate) fn metric<'a>(results: &'a Value, name: &str) -> &'a Value {
+    let mut metrics = results["metrics"].as_array().unwrap().iter();
+    metrics
+        .find(|entry| entry["metric"] == name)
+        .unwrap_or_else(|| panic!("no `{name}` in {results}"))
+}
+
+/// Returns the confidence interval at twice its width, which chance practically never exceeds.
+pub(crate) fn wide_interval(entry: &Value) -> std::ops::RangeInclusive<f64> {
+    let [value, low, high] = ["value", "ci_lo", "ci_hi"]
+        .map(|field| entry[field].as_f64().unwrap_or_else(|| panic!("{entry}")));
+    2.0 * low - value..=2.0 * high - value
+}
+
+#[track_caller]
+pub(crate) fn assert_covers(entry: &Value, truth: f64) {
+    assert!(
+        wide_interval(entry).contains(&truth),
+        "{truth} is not in {entry}"
+    );
+}
