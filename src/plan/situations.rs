@@ -311,12 +311,15 @@ pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
     case.stations
         .iter()
         .zip(highest)
-        .map(|(station, timed)| timed.load.least_work() * worst_slowdown(case, station.at))
+        .map(|(station, timed)| timed.load.least_work() * worst_slowdown(&case.faults, station.at))
         .collect()
 }
 
-pub(crate) fn worst_slowdown(case: &Case, location: LocationIx) -> f64 {
-    let factors = case.faults.iter().filter_map(|fault| match &fault.effect {
+pub(crate) fn worst_slowdown<'a>(
+    faults: impl IntoIterator<Item = &'a Fault>,
+    location: LocationIx,
+) -> f64 {
+    let factors = faults.into_iter().filter_map(|fault| match &fault.effect {
         FaultEffect::Slow { at, factor, .. } if at.contains(&location) => Some(*factor),
         _ => None,
     });

@@ -38,27 +38,32 @@ pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<T
         .incidents()
         .into_iter()
         .partition(|incident| names.contains(&incident.name.as_str()));
-    let fixed_peaks = fixed
+    let fixed_periods = fixed
         .iter()
-        .filter(|incident| incident.kind.is_peak())
         .filter_map(|incident| incident.periods().first());
     let candidates = (0..STEPS_PER_DAY)
         .map(|step| allowed.start + STEP * step)
-        .chain(fixed_peaks.map(|period| period.start + period.end.since(period.start).half()))
+        .chain(fixed_periods.map(|period| period.start + period.end.since(period.start).half()))
         .filter(|time| allowed.contains(time));
 
-    let faults: Vec<&Fault> = case
+    let (faults, other_faults): (Vec<&Fault>, _) = case
         .faults
         .iter()
-        .filter(|fault| names.contains(&fault.name.as_str()))
-        .collect();
+        .partition(|fault| names.contains(&fault.name.as_str()));
     let has_peak = moved.iter().any(|incident| incident.kind.is_peak());
     let baseline = without_traffic_of(case, names);
 
     let mut worst = None;
     let mut most = Damage::default();
     for time in candidates {
-        let damage = Damage::new(at_time(&baseline, Some(time)), &faults, has_peak);
+        let mut ongoing = other_faults.clone();
+        ongoing.retain(|fault| {
+            fault
+                .schedule
+                .fixed_period()
+                .is_some_and(|period| period.contains(&time))
+        });
+        let damage = Damage::new(at_time(&baseline, Some(time)), &faults, &ongoing, has_peak);
         if damage > most {
             (worst, most) = (Some(time), damage);
         }
@@ -84,7 +89,8 @@ fn without_traffic_of(case: &Case, names: &[&str]) -> Case {
 }
 
 impl Damage {
-    fn new(mut case: Case, faults: &[&Fault], has_peak: bool) -> Damage {
+    /// Rates the `faults`, and any peak, on top of the `ongoing` faults.
+    fn new(mut case: Case, faults: &[&Fault], ongoing: &[&Fault], has_peak: bool) -> Damage {
         let mut damage = Damage::default();
         let struck: Vec<LocationIx> = faults
             .iter()
@@ -102,14 +108,15 @@ impl Damage {
         }
 
         let before = estimate_loads(&case).stations;
-        for fault in faults {
+        let active = ongoing.iter().chain(faults).copied();
+        for fault in active.clone() {
             case = during_fault(case, fault).case;
         }
         let during = estimate_loads(&case).stations;
 
         for (station, servers) in case.limited_stations() {
-            let load =
-                during[station].least_work() * worst_slowdown(&case, case.stations[station].at);
+            let load = during[station].least_work()
+                * worst_slowdown(active.clone(), case.stations[station].at);
             if has_peak || load > before[station].least_work() {
                 damage.utilization = damage.utilization.max(load / f64::from(servers));
             }

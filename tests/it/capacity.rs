@@ -267,3 +267,61 @@ fn machines_need_something_to_shard() {
         assert!(text.contains(message), "{text}");
     }
 }
+
+/// The load peaks at 101.25% and exceeds capacity for two hours, which builds a minute of backlog.
+#[test]
+#[ignore = "slow"]
+fn a_mild_daily_overload_does_not_pass() {
+    let scenario = STORE.replace(
+        "'12000/s'",
+        "'12150/s', day.sine = { peak = '20h', night = 0.2 }",
+    );
+    let results = run(
+        &scenario,
+        "--set sample=50000 --trials 8 --require error_rate<1%",
+    );
+    assert_ne!(status(&results), "pass");
+}
+
+/// The machines run at 50% at the daily peak, and at 30% six hours earlier. That's when another
+/// fault triples the service time, so a peak hurts most then.
+#[test]
+#[ignore = "slow"]
+fn the_worst_time_allows_for_scheduled_faults() {
+    let scenario = STORE.replace("'12000/s'", "'6000/s', day.sine = { peak = '20h', night = 0.2 }")
+        + "\nfault.slow = { what.site-slow = { at = 'IAD', factor = 3 }, start = '19h', for = '1h' }
+        peak.sale = { factor = 1.5, for = '10min' }";
+    assert!(
+        value(
+            &run(&scenario, "--set sample=50000 --trials 4"),
+            "utilization"
+        ) > 1.25
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_unrelated_namespace_does_not_move_the_busiest_hour() {
+    let alone = "namespace.kv = { keys = 1000, replicas = ['IAD'], concurrency = 4, service = '4s' }
+        client.app = { at = 'IAD', namespace = 'kv', reads = '0.5/s', day.sine = { peak = '20h', night = 0.2 } }";
+    let other = "namespace.other = { keys = 1000, replicas = ['IAD'] }
+        client.other = { at = 'IAD', namespace = 'other', reads = '1/s', day.sine = { peak = '8h', night = 0.2 } }";
+
+    let p99 = value(&run(alone, "--trials 8"), "read.p99");
+    assert_covers(
+        metric(&run(&format!("{alone}\n{other}"), "--trials 8"), "read.p99"),
+        p99,
+    );
+}
+
+/// A short queue caps the p99, so the first added machines seem to change nothing.
+#[test]
+fn a_search_crosses_a_plateau() {
+    let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'], concurrency = 1, service = '10ms', queue = 1 }
+        client.app = { at = 'IAD', reads = '50/s' }";
+    let results = run(
+        scenario,
+        "--trials 4 --require read.p99<15ms --minimize machines",
+    );
+    assert_eq!(results["solved"][0]["status"], "pass");
+}

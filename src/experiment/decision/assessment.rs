@@ -9,7 +9,7 @@ use edgelag_scenario::{ExceededLimit, exceeded_limits};
 use super::checks::{Check, Doubt, Status};
 use super::metrics::{CaseMetrics, MetricValue, Missing};
 use crate::summary::{CaseSummary, Overload};
-use crate::trials::CaseTrials;
+use crate::trials::{CaseTrials, lowest_idle_share};
 
 /// What is known about one case for the choice among cases.
 #[derive(Clone, PartialEq, Debug)]
@@ -33,6 +33,8 @@ pub struct Assessment {
     pub overloaded: Option<Overload>,
     /// The highest utilization of any machine in any phase, if one was measured.
     pub(super) utilization: Option<f64>,
+    /// The fraction of requests that wait or are rejected, at the station where it is highest.
+    pub(super) waiting_fraction: f64,
 }
 
 impl Assessment {
@@ -73,6 +75,7 @@ impl Assessment {
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
             overloaded: summary.overload.clone(),
+            waiting_fraction: 1.0 - lowest_idle_share(outcome),
             utilization: summary
                 .of_metric_with_phases(MetricName::Utilization)
                 .map(|row| row.estimate.value)

@@ -73,6 +73,7 @@ pub struct Tested {
     /// Whether it is inconclusive because a sample can't reproduce a queue.
     has_unknown_queue: bool,
     utilization: Option<f64>,
+    waiting_fraction: f64,
 }
 
 impl Attempt {
@@ -121,6 +122,7 @@ impl Tested {
                     .iter()
                     .any(|check| check.value == Err(Missing::Untested(Lack::Queue))),
             utilization: assessment.utilization,
+            waiting_fraction: assessment.waiting_fraction,
             budget_spent: match case.rounds.fixed_trials() {
                 Some(_) => 0.0,
                 None => f64::from(assessment.trials) / f64::from(assessment.rounds.last()),
@@ -280,12 +282,12 @@ impl TriedValues {
             .collect();
         let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
             // A guess may be more capacity than the system allows.
-            let first = if self.minimizes_capacity {
-                Side::Better
-            } else {
-                Side::Worse
-            };
-            return self.step_to(first).or_else(|| self.step_to(Side::Better));
+            if self.minimizes_capacity {
+                return self.step_to(Side::Better);
+            }
+            return self
+                .step_to(Side::Worse)
+                .or_else(|| self.step_to(Side::Better));
         };
 
         let between = |is_promising: fn(&Tested, &Tested) -> bool| {
@@ -333,16 +335,23 @@ impl TriedValues {
             .filter(|(outer, inner)| outer.is_like(inner))
     }
 
-    /// Returns true if doubling the capacity changed nothing, because the machines were mostly idle
-    /// already, or because a hot key or another station is the bottleneck.
+    /// Returns true if doubling the capacity changed nothing, because no request waits anymore, or
+    /// because a hot key or another station is the bottleneck.
     fn has_useless_capacity(&self) -> bool {
-        const MOSTLY_IDLE: f64 = 0.5;
+        /// Too few to affect even a p99.9.
+        const NEGLIGIBLE_WAITING: f64 = 1e-4;
 
-        let utilizations = self
-            .plateau(Side::Worse)
-            .and_then(|(more, less)| more.utilization.zip(less.utilization));
+        let Some((more, less)) = self.plateau(Side::Worse) else {
+            return false;
+        };
+        let is_futile = |(after, before)| {
+            more.waiting_fraction < NEGLIGIBLE_WAITING || are_close(after, before)
+        };
         self.minimizes_capacity
-            && utilizations.is_some_and(|(more, less)| less < MOSTLY_IDLE || are_close(more, less))
+            && more
+                .utilization
+                .zip(less.utilization)
+                .is_some_and(is_futile)
     }
 
     /// A new value on one side of an attempt: halfway to its neighbor, or a step further if it has
@@ -572,6 +581,7 @@ impl TimeSearch {
             budget_spent: 0.0,
             has_unknown_queue: false,
             utilization: None,
+            waiting_fraction: 0.0,
         };
         self.tried.insert(Attempt {
             value: number_of(time),
@@ -777,6 +787,7 @@ mod tests {
             is_exhausted: false,
             has_unknown_queue: false,
             utilization: None,
+            waiting_fraction: 0.0,
             budget_spent: 0.0,
         }
     }

@@ -17,32 +17,37 @@ pub(super) fn cover_model_error(
     trials: &CaseTrials,
     rows_of: impl Fn(&CaseTrials) -> Vec<Row>,
 ) {
-    /// Up to here, Student's interval is wider than the gap between the two kinds of trials.
-    const FEW_TRIALS: usize = 6;
-
     let mut stations = trials.trials.iter().flat_map(|trial| &trial.stations);
     let may_have_queued = trials.longest_queue_wait() > Duration::ZERO
         || stations.any(|station| station.refused > 0)
         || !trials.case.bandwidths.is_empty();
-    if trials.case.sample.is_none() || trials.trials.len() <= FEW_TRIALS || !may_have_queued {
+    if trials.case.sample.is_none() || !may_have_queued {
         return;
     }
 
-    for bias in [QueueBias::Optimistic, QueueBias::Pessimistic] {
-        let biased = trials.with_bias(bias);
-        if biased.trials.is_empty() {
-            continue;
-        }
-
-        let values: FxHashMap<_, _> = rows_of(&biased)
+    let halves = [QueueBias::Optimistic, QueueBias::Pessimistic].map(|bias| trials.with_bias(bias));
+    if halves.iter().any(|half| half.trials.len() < 2) {
+        return;
+    }
+    let [optimistic, pessimistic] = halves.map(|half| {
+        rows_of(&half)
             .into_iter()
-            .map(|row| (row.key, row.estimate.value))
-            .collect();
-        for row in rows.iter_mut().filter(|row| !row.measure().is_maximum()) {
-            if let Some(&value) = values.get(&row.key) {
-                row.change(|estimate| estimate.covering(value));
-            }
-        }
+            .map(|row| (row.key, row.estimate))
+            .collect::<FxHashMap<_, _>>()
+    });
+
+    for row in rows.iter_mut().filter(|row| !row.measure().is_maximum()) {
+        let Some((one, other)) = optimistic.get(&row.key).zip(pessimistic.get(&row.key)) else {
+            continue;
+        };
+
+        // A percentile whose whole tail comes from one half has no interval of its own.
+        let hull = one
+            .interval
+            .zip(other.interval)
+            .map(|(a, b)| (a.0.min(b.0), a.1.max(b.1)));
+        row.estimate.interval = row.estimate.interval.or(hull);
+        row.change(|estimate| estimate.covering(one.value).covering(other.value));
     }
 }
 

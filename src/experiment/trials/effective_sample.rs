@@ -452,7 +452,7 @@ fn count_fetches(tallies: &[&LocationTally]) -> f64 {
     fetches as f64
 }
 
-fn lowest_idle_share(outcome: &CaseTrials) -> f64 {
+pub(crate) fn lowest_idle_share(outcome: &CaseTrials) -> f64 {
     outcome
         .case
         .limited_stations()

@@ -10,7 +10,7 @@ mod saved;
 
 pub use case_trials::CaseTrials;
 pub use case_trials::per_trial;
-pub(crate) use effective_sample::EffectiveSample;
+pub(crate) use effective_sample::{EffectiveSample, lowest_idle_share};
 pub(crate) use flow_changes::changes_per_trial;
 pub(crate) use longest_stale::LongestStale;
 pub use plan::{Plan, TrialId};

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
 
-use super::{Case, Stream};
+use super::{Case, Resource, Stream};
+use crate::replication::ExchangeKind;
 use crate::workload::Peak;
 
 const HOUR: Duration = Duration::from_nanos(3_600_000_000_000);
@@ -28,7 +29,8 @@ impl Case {
         streams.any(|stream| stream.process.follows_day())
     }
 
-    /// Returns the hour with the most traffic, once for each measured day.
+    /// Returns the hour with the most traffic, once for each measured day. If machines get busy, only
+    /// the traffic of the busiest replica counts, because other time zones may peak at other hours.
     ///
     /// The list is empty without a daily curve, or if the trial measures no more than an hour.
     pub fn busiest_hour(&self) -> Vec<Range<Time>> {
@@ -41,10 +43,24 @@ impl Case {
 
         let every =
             |first: Time, step| std::iter::successors(Some(first), move |&time| Some(time + step));
+        let by_replica = self.replica_demands();
+        let load_at = |time: Time| {
+            let utilization = |streams: &Vec<(&Stream, f64)>| {
+                streams
+                    .iter()
+                    .map(|(stream, cost)| cost * stream.process.rate_at(time))
+                    .sum()
+            };
+            by_replica
+                .iter()
+                .map(utilization)
+                .reduce(f64::max)
+                .unwrap_or_else(|| self.regular_rate_at(time))
+        };
         let traffic = |start: Time| -> f64 {
             every(start + STEP.half(), STEP)
                 .take(STEPS_PER_HOUR)
-                .map(|time| self.regular_rate_at(time))
+                .map(load_at)
                 .sum()
         };
         let fits = |&start: &Time| start + HOUR <= self.duration;
@@ -60,6 +76,46 @@ impl Case {
             .take_while(fits)
             .map(|start| start..start + HOUR)
             .collect()
+    }
+
+    /// Lists the streams of each replica whose machines could get busy under a daily curve, with the
+    /// utilization that one request per second adds. It ignores caches, and treats writes as reads.
+    fn replica_demands(&self) -> Vec<Vec<(&Stream, f64)>> {
+        const BUSY: f64 = 0.5;
+
+        let mut demands = vec![Vec::new(); self.stations.len()];
+        for clients in &self.populations {
+            let namespace = &self.namespaces[clients.namespace];
+            for stream in clients.streams.iter().filter(|stream| stream.is_regular()) {
+                for possible in namespace.policy.possible_routes(
+                    ExchangeKind::Read,
+                    stream.location,
+                    &namespace.placement,
+                ) {
+                    for station in self.replica_stations(namespace, possible.route.coordinator()) {
+                        let capacity = self
+                            .queue_size(Resource::Servers(station))
+                            .total_concurrency();
+                        demands[station].push((
+                            stream,
+                            possible.share * self.stations[station].typical_service() / capacity,
+                        ));
+                    }
+                }
+            }
+        }
+
+        demands.retain(|streams| {
+            let highest: f64 = streams
+                .iter()
+                .map(|(stream, cost)| cost * stream.process.max_rate())
+                .sum();
+            highest > BUSY
+                && streams
+                    .iter()
+                    .any(|(stream, _)| stream.process.follows_day())
+        });
+        demands
     }
 
     /// Returns the factor by which a peak multiplies rates at `time`, or 1 outside of peaks.

@@ -286,7 +286,17 @@ impl CaseName {
 
         let case = &scenario.cases[position];
         let mut settings = Vec::new();
-        for axis in scenario.axes.iter().filter(|axis| axis.values.len() > 1) {
+        let is_searched = |axis: &SweepAxis| {
+            scenario
+                .search
+                .as_ref()
+                .is_some_and(|search| search.setting == axis.path)
+        };
+        for axis in scenario
+            .axes
+            .iter()
+            .filter(|axis| axis.values.len() > 1 || is_searched(axis))
+        {
             settings.push(SettingName::new(axis, axis.indices[position], case));
         }
         CaseName {

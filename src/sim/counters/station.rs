@@ -129,7 +129,7 @@ impl Segmented<StationTally> {
     pub(crate) fn count_queue_length(&mut self, times: Range<Time>, length: u64) {
         if self.measured_nanos(&times) > 0 {
             self.record(times.start, |tally| {
-                tally.most_queued = tally.most_queued.max(length)
+                tally.most_queued = tally.most_queued.max(length);
             });
         }
     }

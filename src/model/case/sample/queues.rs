@@ -16,7 +16,7 @@ use crate::cache::TtlFrom;
 use crate::case::needs::{Disturbance, Needs};
 use crate::case::{Case, MetricKey, Namespace, Population, Stat};
 use crate::quota::{PartitionLimit, QuotaRequest};
-use crate::replication::ReplicaLags;
+use crate::replication::LagStep;
 use crate::station::{
     Balance, ServerRole, ServiceKind, Sharding, StationOwner, waiting_probability,
 };
@@ -534,8 +534,16 @@ impl Case {
             seconds += policy.time_to_repair().as_secs_f64();
         }
         if policy.keeps_message_order() {
-            let lags = policy.lags().map_or(&[][..], ReplicaLags::distributions);
-            seconds += lags.iter().map(spread).sum::<f64>();
+            // A replay lag starts only after the write has left its server.
+            let lag_of = |replica| {
+                let lags = policy.lags()?;
+                Some(&lags.distributions()[lags.position(LagStep::Receive, replica)?])
+            };
+            seconds += placement
+                .replicas()
+                .filter_map(lag_of)
+                .map(spread)
+                .fold(0.0, f64::max);
             seconds += self.network.rare_extra_delay(DRAWS).as_secs_f64();
         }
         for stream in self.streams_into(index) {

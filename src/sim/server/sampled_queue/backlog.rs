@@ -113,7 +113,10 @@ impl Backlog {
 
     /// Extrapolates the current load across a gap between sampling windows.
     pub(super) fn skip(&mut self, seconds: f64) {
-        let is_overloaded = self.utilization.lower_bound() >= 1.0;
+        let is_overloaded = match self.bias {
+            QueueBias::Pessimistic => self.utilization.value >= 1.0,
+            QueueBias::Optimistic => self.utilization.lower_bound() >= 1.0,
+        };
         if is_overloaded || self.utilization.value < 1.0 {
             self.seconds = (self.seconds + (self.utilization.value - 1.0) * seconds)
                 .clamp(0.0, self.ceiling());

@@ -145,10 +145,10 @@ impl<'a> SampledQueue<'a> {
         self.peak_utilization = self.peak_utilization.max(busiest.lower_bound());
 
         let fluid_wait = fluid_wait?;
-        let (random, random_length) = self.visit_shadow(now, own, machine, conditions.slowdown);
+        let (random, random_length) = self.visit_shadow(now, own, machine, conditions.slowdown)?;
         let random_wait = match (peers, QueueBias::for_trial(self.trial.number)) {
-            (Some(peers), QueueBias::Pessimistic) => peers.share(copies, random)?,
-            _ => random.seconds?,
+            (Some(peers), QueueBias::Pessimistic) => peers.share(copies, random),
+            _ => random.seconds,
         };
 
         let fluid_length = fluid_wait / self.seconds_per_request(conditions.slowdown);
@@ -244,14 +244,14 @@ impl<'a> SampledQueue<'a> {
         slowdown * self.mix.mean() / self.size.concurrency
     }
 
-    /// Returns the wait at a machine's shadow queue, and that queue's length.
+    /// Returns the wait at a machine's shadow queue and its length, or `None` if it's full.
     fn visit_shadow(
         &mut self,
         now: Time,
         group: usize,
         machine: u32,
         slowdown: f64,
-    ) -> (RandomWait, u64) {
+    ) -> Option<(RandomWait, u64)> {
         // A request meets a random part of a burst of random size.
         let ahead = self.burst * self.rng.random::<f64>() * self.rng.random::<f64>();
         let extra_work = ahead * self.seconds_per_request(slowdown);
@@ -284,9 +284,9 @@ impl<'a> SampledQueue<'a> {
             resource: self.resource,
             at: now,
             utilization,
-            seconds: shadow.wait(extra_work),
+            seconds: shadow.wait(extra_work)?,
         };
-        (wait, shadow.length())
+        Some((wait, shadow.length()))
     }
 }
 

@@ -26,13 +26,12 @@ pub(super) struct RandomWait {
     pub(super) resource: Resource,
     pub(super) at: Time,
     pub(super) utilization: f64,
-    /// `None` if the queue was full.
-    pub(super) seconds: Option<f64>,
+    pub(super) seconds: f64,
 }
 
 impl QuorumWaits {
     /// Returns the wait that the key just had at an equally busy replica, or else its `own`.
-    pub(super) fn share(&mut self, request: Copies, own: RandomWait) -> Option<f64> {
+    pub(super) fn share(&mut self, request: Copies, own: RandomWait) -> f64 {
         let latest = self
             .0
             .entry((request.namespace, request.key))
