@@ -39,6 +39,7 @@ impl<'a> Link<'a> {
             let class = (u128::from(time.as_nanos()).pow(2) + 1).ilog2() as usize;
             let service = Service {
                 class,
+                is_write: false,
                 mean: time.as_secs_f64(),
                 times: None,
             };

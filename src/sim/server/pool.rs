@@ -421,6 +421,7 @@ impl Station<'_> {
 fn service(spec: &StationSpec, kind: ServiceKind) -> Service<'_> {
     Service {
         class: kind as usize,
+        is_write: kind == ServiceKind::ReplicaWrite,
         mean: spec.mean_service[kind as usize].unwrap_or(0.0),
         times: spec.service.of(kind),
     }

@@ -328,8 +328,23 @@ impl<'a> DrawnSample<'a> {
 
     /// The last traffic that has begun at `at`, or else the first.
     fn traffic_at(&self, at: Time) -> &Traffic {
-        let begun = self.traffic.partition_point(|it| it.times.start <= at);
-        &self.traffic[begun.saturating_sub(1)]
+        &self.traffic[self.traffic_position(at)]
+    }
+
+    fn traffic_position(&self, at: Time) -> usize {
+        let begun = self
+            .traffic
+            .partition_point(|traffic| traffic.times.start <= at);
+        begun.saturating_sub(1)
+    }
+
+    /// Returns how many keys a key represents around this time, if its rare writes are oversampled.
+    fn split_key_weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> Option<f64> {
+        // With rare writes, each period has its own stretch of traffic.
+        self.plan.rare_writes?;
+        let period = self.traffic_position(at);
+        let weight = self.rare.weight(self.item_of(namespace, key), period)?;
+        Some(weight as f64 / self.windows[period].weight as f64)
     }
 }
 
@@ -464,6 +479,20 @@ impl Copies {
             return 1;
         }
         trial.key_weight(self.namespace, self.key) * self.thinning
+    }
+
+    /// Returns how many of them load a queue, which discounts oversampled writes and their effects.
+    ///
+    /// Reads of a key that represents only itself keep their weight. Such a key may be hot, and
+    /// reweighting would double its load in every other window.
+    pub(crate) fn queue_weight(self, trial: &Trial, at: Time, is_write: bool) -> f64 {
+        if let Some(sample) = &trial.sample
+            && let Some(keys) = sample.split_key_weight(self.namespace, self.key, at)
+            && (is_write || sample.key_weight(self.namespace, self.key) > 1)
+        {
+            return keys * self.thinning as f64;
+        }
+        self.at_once(trial, at) as f64
     }
 
     /// Returns the keys of these requests if those are consecutive, and otherwise the simulated key.

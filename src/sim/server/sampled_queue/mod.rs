@@ -109,7 +109,7 @@ impl<'a> SampledQueue<'a> {
             return Some(Admission::default());
         };
 
-        let weight = copies.at_once(self.trial, now) as f64;
+        let weight = copies.queue_weight(self.trial, now, service.is_write);
         self.mix.record(service, weight.max(f64::MIN_POSITIVE));
         let conditions = self.conditions(now);
 

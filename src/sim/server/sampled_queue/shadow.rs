@@ -26,6 +26,8 @@ const MAX_SAVED_STEPS: f64 = 100_000.0;
 pub(in crate::server) struct Service<'a> {
     /// Identifies the kind among those of its queue.
     pub(in crate::server) class: usize,
+    /// True if a replica stores a write.
+    pub(in crate::server) is_write: bool,
     /// In seconds.
     pub(in crate::server) mean: f64,
     /// `None` if it always takes the mean.
