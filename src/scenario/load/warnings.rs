@@ -42,7 +42,7 @@ impl Scenario {
     pub fn notices(&self, occasion: Occasion) -> Vec<Notice> {
         let mut groups: IndexMap<String, WarningGroup> = IndexMap::new();
         for (position, case) in self.cases.iter().enumerate() {
-            for warning in case_warnings(case, occasion) {
+            for warning in case_warnings(self, case, occasion) {
                 let subject = warning.subject.clone();
                 let first = WarningGroup {
                     warning,
@@ -110,10 +110,13 @@ impl WarningGroup {
     }
 }
 
-fn case_warnings(case: &Case, occasion: Occasion) -> Vec<Warning> {
+fn case_warnings(scenario: &Scenario, case: &Case, occasion: Occasion) -> Vec<Warning> {
     let mut warnings = Vec::new();
     if occasion == Occasion::Check {
-        warnings.extend(overloads(case));
+        // A search may well start from an overload, such as a single machine.
+        if scenario.search.is_none() {
+            warnings.extend(overloads(case));
+        }
         warnings.extend(beyond_limits(case));
     }
 
