@@ -12,6 +12,9 @@ use crate::server::sampled_queue::estimator::LoadEstimator;
 const SUSPECT_QUANTA: f64 = 10.0;
 const CONVINCING_QUANTA: f64 = 30.0;
 
+/// Under a steady load, a real backlog keeps growing, so there's no need to suspect it early.
+const STEADY_QUANTA: f64 = 50.0;
+
 /// A bounded queue that holds fewer quanta is too short for a fluid model.
 const RESOLVED_QUANTA: f64 = 60.0;
 
@@ -49,6 +52,8 @@ pub(super) struct Conditions {
 /// One machine's unfinished work, in seconds.
 pub(super) struct Backlog {
     bias: QueueBias,
+    /// False if a fault, peak, cold start, or daily curve can change the load.
+    is_steady: bool,
     pub(super) estimator: LoadEstimator,
     pub(super) utilization: Utilization,
     seconds: f64,
@@ -58,9 +63,10 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
-    pub(super) fn new(bias: QueueBias) -> Backlog {
+    pub(super) fn new(bias: QueueBias, is_steady: bool) -> Backlog {
         Backlog {
             bias,
+            is_steady,
             estimator: LoadEstimator::default(),
             utilization: Utilization::default(),
             seconds: 0.0,
@@ -132,6 +138,10 @@ impl Backlog {
 
     fn shows_overload(&self) -> bool {
         let quanta = self.seconds / self.quantum;
+        if self.is_steady && quanta < STEADY_QUANTA {
+            return false;
+        }
+
         let is_certain = self.utilization.lower_bound() >= 1.0;
         let is_possible = self.utilization.biased(self.bias) >= 1.0;
         match self.bias {

@@ -295,7 +295,9 @@ impl MachineGroup {
     fn partition(trial: &Trial, size: QueueSize) -> Vec<MachineGroup> {
         const MAX_SHADOWS: u32 = 64;
 
-        let weight = trial.case.greatest_typical_weights().reads.of_simulated;
+        let case = trial.case;
+        let is_steady = case.faults.is_empty() && !case.has_incidents() && !case.has_daily_curve();
+        let weight = case.greatest_typical_weights().reads.of_simulated;
         let mut groups = Vec::new();
         let mut start = 0;
         while start < size.sharding.machines {
@@ -307,7 +309,7 @@ impl MachineGroup {
             let shadow = ShadowQueue::new(size.concurrency as u32, size.slots);
             groups.push(MachineGroup {
                 machines: start..end,
-                backlog: Backlog::new(QueueBias::for_trial(trial.number)),
+                backlog: Backlog::new(QueueBias::for_trial(trial.number), is_steady),
                 shadows: vec![shadow; (affordable as u32).clamp(1, MAX_SHADOWS) as usize],
             });
             start = end;

@@ -78,12 +78,13 @@ fn erlang_b(servers: u32, offered: f64) -> f64 {
 /// In M/M/c with the load ρ, the share C = B / (1 − ρ (1 − B)) waits, for C S / (c (1 − ρ)) on
 /// average. By Little's law a million times as many requests wait.
 ///
-/// 100,000 operations give the load to 0.3%. At 95% that moves the mean wait of a trial by 14%.
+/// Intervals include the error of the estimated load, so 95% load needs a sample of the default size.
 #[test]
 #[ignore = "slow"]
 fn waits_follow_erlang_c() {
     for (servers, micros) in [(50, 40.0), (200, 190.0)] {
-        let found = run(&with_servers(servers, &format!("{micros}us"), ""));
+        let scenario = with_servers(servers, &format!("{micros}us"), "");
+        let found = run(&scenario.replace("sample = 100_000", "sample = 600_000"));
 
         let load = micros / f64::from(servers);
         let b = erlang_b(servers, micros);
@@ -203,8 +204,8 @@ fn busy_queues_need_independent_arrivals() {
             Reach::Timing,
         ),
         (
-            &[FLOW, "site.store.concurrency=1"],
-            "with flows",
+            &[HEDGES, "site.store.concurrency=1"],
+            "with hedged reads",
             Reach::Overload,
         ),
     ];
