@@ -272,8 +272,8 @@ fn the_numbers_of_servers_that_suffice_are_named() {
 
     let options = "--vary concurrency=210,240,300 --require utilization<90%";
     assert_eq!(
-        summary_of(scenario, options, 3).lines[0],
-        "INCONCLUSIVE: 2 of 3 cases pass: concurrency 240 and concurrency 300"
+        summary_of(scenario, options, 1).lines[0],
+        "FAIL: 2 of 3 cases pass: concurrency 240 and concurrency 300"
     );
 }
 

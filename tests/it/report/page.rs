@@ -167,10 +167,14 @@ fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
 #[test]
 #[ignore = "slow"]
 fn the_page_joins_the_blocks_of_the_terminal() {
-    let folder = Folder::empty();
-    let run = folder.edgelag("run -o out --trials 2 --require write.p50<9s");
-    let run = run.arg(root().join("scenarios/capacity-plan.toml"));
-    let text = run.set("sample=20000").run().stdout();
+    let scenario =
+        "require = ['read.p50 < 9s', 'read.p99 < 9s', 'write.p50 < 9s', 'write.p99 < 9s', \
+            'error_rate < 0.1%', 'utilization < 85%']
+        namespace.kv = { keys = 1000, replicas = ['IAD'], concurrency = 4, service = '2ms' }
+        client.app = { at = 'ORD', reads = '500/s', writes = '50/s' }";
+    let folder = Folder::empty().file("s.toml", scenario);
+    let run = folder.edgelag("run s.toml -o out --trials 2 --vary concurrency=2,4");
+    let text = run.run().stdout();
     assert!(text.matches("\n─").count() > 1, "{text}");
 
     let page = folder.text("out/report.html");

@@ -143,6 +143,12 @@ fn assert_sound(sample: &Sample) -> usize {
         "{text}"
     );
 
+    // An overloaded link leaves no estimates.
+    if !folder.at("out/summary.csv").exists() {
+        assert!(text.contains("can't keep up"), "{text}");
+        return 0;
+    }
+
     let columns = summary.tables.iter().flat_map(|it| &it.columns);
     let labels =
         (marks + &columns.map(TableColumn::full_heading).collect::<String>()).to_lowercase();

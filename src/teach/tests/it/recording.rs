@@ -178,8 +178,7 @@ fn a_recording_matches_the_calculation_by_hand() {
 }
 
 /// The caches in b are down from 12 s to 17 s. So a read at 13 s goes from b to c, the only other
-/// location with clients, whose cache has stored the value at 11.1 s. The cache in b has lost its
-/// entry.
+/// location in use, which cached the value at 11 s. The cache in b has lost its entry.
 #[test]
 fn a_read_at_another_location_has_messages_there_and_back() {
     let outage = indoc! {"
@@ -196,7 +195,8 @@ fn a_read_at_another_location_has_messages_there_and_back() {
         11,c,get,x
         13,b,get,x
     "};
-    let scenario = load_with_file(&format!("{BY_HAND}{outage}"), trace);
+    let stored_in_c = BY_HAND.replace("['a']", "['c']");
+    let scenario = load_with_file(&format!("{stored_in_c}{outage}"), trace);
     let recording = record_between(&scenario.cases[0], at(12_000), at(18_000));
     let expected = [
         "Request from b at 13000 to c at 13050",
