@@ -34,6 +34,14 @@ impl Case {
             .map(|replica| namespace.placement.location_of(replica))
             .collect::<Vec<_>>();
 
+        // An outage of locations that the namespace doesn't use must not change its results.
+        let is_used = |at: &LocationIx| homes.contains(at) || regions.contains(at);
+        let related = self.faults.iter().filter(|fault| match &fault.effect {
+            FaultEffect::Site { at, .. } => at.iter().any(is_used),
+            _ => true,
+        });
+        let has_several_faults = related.count() > 1;
+
         let mut targets = Vec::new();
         for fault in &self.faults {
             let FaultEffect::Site {
@@ -48,7 +56,7 @@ impl Case {
             for &home in closed.iter().filter(|at| homes.contains(at)) {
                 // Another fault may rule out the nearest location.
                 let is_open = |at: &LocationIx| !closed.contains(at);
-                if self.faults.len() > 1 {
+                if has_several_faults {
                     targets.extend(regions.iter().copied().filter(is_open));
                     break;
                 }
