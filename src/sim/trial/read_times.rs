@@ -2,7 +2,7 @@
 
 use edgelag_base::Duration;
 use edgelag_base::math::ln;
-use edgelag_model::case::Case;
+use edgelag_model::case::{Case, Population};
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
 /// A delay that only one request in this many exceeds counts as impossible.
@@ -11,17 +11,35 @@ pub(crate) const RARE_DELAY: f64 = 1e6;
 /// The longest time from the arrival of a read until its response, for each of [`Case::stations`].
 /// [`Duration::MAX`] if the queue may grow without bound. Faults are not included.
 pub(super) fn slowest_reads(case: &Case) -> Vec<Duration> {
-    let streams = case.populations.iter().flat_map(|clients| &clients.streams);
-    let max_rate: f64 = streams.map(|stream| stream.process.max_rate()).sum();
-
     case.stations
         .iter()
-        .map(|station| slowest_read(station, max_rate))
+        .map(|station| slowest_read(station, max_rate_at(case, station)))
         .collect()
 }
 
-/// Errs on the high side: it assumes that every operation in the world needs every kind of service
-/// here, as a Poisson process of `max_rate` per second.
+/// Returns the peak operations per second of all clients whose requests may reach a station.
+fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
+    let has_change_streams = case
+        .namespace_indices()
+        .any(|index| case.ultimate_source(index) != index);
+    let may_reach = |clients: &&Population| {
+        let namespace = &case.namespaces[clients.namespace];
+        namespace.placement.at.contains(&station.at)
+            || namespace.has_caches()
+            || clients.step.is_some()
+            || has_change_streams
+    };
+
+    let streams = case
+        .populations
+        .iter()
+        .filter(may_reach)
+        .flat_map(|clients| &clients.streams);
+    streams.map(|stream| stream.process.max_rate()).sum()
+}
+
+/// Errs on the high side: it assumes that every operation needs every kind of service here, as a
+/// Poisson process of `max_rate` per second.
 fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
     let Some(read) = station.service.of(ServiceKind::ReplicaRead) else {
         return Duration::ZERO;
