@@ -358,6 +358,7 @@ const NOT_COMPARED: &[&str] = &[
     "ReplicaDownSpec.any_of",
     "SiteDownSpec.any_of",
     "NamespaceSpec.limits",
+    "NamespaceSpec.shardable",
     "CacheSpec.lists",
     "PriceSpec",
     "LargestSpec",
