@@ -31,6 +31,11 @@ impl Case {
             .take(self.namespaces.len())
     }
 
+    /// Yields a namespace, and then each one that feeds it, nearest first.
+    pub fn with_sources(&self, index: NamespaceIx) -> impl Iterator<Item = NamespaceIx> {
+        std::iter::once(index).chain(self.streams_into(index).map(|stream| stream.source))
+    }
+
     /// The namespaces that receive the changes of `source`, each with its stream.
     pub fn receivers_of_changes(
         &self,

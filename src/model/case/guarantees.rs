@@ -4,6 +4,8 @@
 //! derived here, and `src/sim/tests/it/properties/guarantees.rs` tests each claim on random
 //! scenarios.
 
+use std::collections::BTreeSet;
+
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability};
 
 use super::{Case, Delays, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
@@ -341,17 +343,23 @@ impl Case {
         time + delays.cache_service
     }
 
-    /// The longest time that one message of a namespace takes, including its wait in a queue.
+    /// Returns the longest time that one message takes on a write's way to a namespace's readers,
+    /// including its wait in a queue.
     fn longest_hop(&self, index: NamespaceIx, tail: Tail) -> Duration {
-        let namespace = &self.namespaces[index];
-        let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
+        let peers: BTreeSet<LocationIx> = self
+            .with_sources(index)
+            .flat_map(|index| self.locations_used_by(index))
+            .collect();
+        let hosts = self
+            .with_sources(index)
+            .flat_map(|index| self.namespaces[index].hosts());
 
         let mut longest = Duration::ZERO;
-        for &host in namespace.placement.at.iter().chain(uppers) {
-            for other in (0..self.locations.len()).map(LocationIx::from_position) {
+        for host in hosts {
+            for &peer in &peers {
                 for leg in Leg::ALL {
                     let least = |from, to| self.network.link_delay(leg, from, to).least();
-                    longest = longest.max(least(host, other)).max(least(other, host));
+                    longest = longest.max(least(host, peer)).max(least(peer, host));
                 }
             }
         }

@@ -204,6 +204,17 @@ impl Case {
             .map(|&index| &self.populations[index])
     }
 
+    /// Yields every location that a namespace's messages can reach, possibly with repeats.
+    pub fn locations_used_by(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> {
+        let namespace = &self.namespaces[index];
+        let VisibilityPlan { from, readers, .. } = &namespace.visibility;
+        let observers = from.iter().chain(readers).copied();
+        namespace
+            .hosts()
+            .chain(self.entry_locations(index))
+            .chain(observers)
+    }
+
     /// Clients in closed loops: when they start the next operation depends on the last answer.
     pub fn closed_loop_clients(&self) -> impl Iterator<Item = &Population> {
         self.populations

@@ -84,6 +84,12 @@ impl Namespace {
         self.local.is_some() || self.edge.is_some() || self.upper.is_some()
     }
 
+    /// Yields the locations of its replicas and upper caches, possibly with repeats.
+    pub(super) fn hosts(&self) -> impl Iterator<Item = LocationIx> {
+        let uppers = self.upper.iter().flat_map(|upper| &upper.at);
+        self.placement.at.iter().chain(uppers).copied()
+    }
+
     /// Returns true if a write also purges other keys, so that a sample has to include every key.
     pub fn purges_by_tag(&self) -> bool {
         self.tiers().filter_map(|tier| tier.purge.as_ref()).any(|purge| matches!(purge.by, PurgeBy::Tags(tags) if (tags as usize) < self.catalog.count()))

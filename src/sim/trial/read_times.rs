@@ -1,7 +1,9 @@
 //! How long a station can hold up a read at a replica.
 
-use edgelag_base::Duration;
+use std::collections::BTreeSet;
+
 use edgelag_base::math::ln;
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Population};
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
@@ -19,17 +21,22 @@ pub(super) fn slowest_reads(case: &Case) -> Vec<Duration> {
 
 /// Returns the peak operations per second of all clients whose requests may reach a station.
 fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
-    let has_change_streams = case
+    let namespaces: BTreeSet<NamespaceIx> = case
         .namespace_indices()
-        .any(|index| case.ultimate_source(index) != index);
-    let may_reach = |clients: &&Population| {
-        let namespace = &case.namespaces[clients.namespace];
-        namespace.placement.at.contains(&station.at)
-            || namespace.has_caches()
-            || clients.step.is_some()
-            || has_change_streams
-    };
+        .filter(|&index| {
+            station.serves(index) && case.locations_used_by(index).any(|at| at == station.at)
+        })
+        .flat_map(|index| case.with_sources(index))
+        .collect();
 
+    // Only a flow's first step knows its peak rate, so all steps count if one does.
+    let may_reach = |clients: &&Population| match clients.step {
+        Some(step) => case.flows[step.flow]
+            .steps
+            .iter()
+            .any(|step| namespaces.contains(&step.namespace)),
+        None => namespaces.contains(&clients.namespace),
+    };
     let streams = case
         .populations
         .iter()

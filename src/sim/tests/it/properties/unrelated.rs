@@ -11,22 +11,12 @@ use super::observers::coupled;
 /// Its name and its location come before all others.
 fn with_unrelated(sample: &Sample) -> Sample {
     let namespace = "namespace.aaa = { keys.count = 3, replicas = ['aaa'], \
-                     replication.quorum = { r = 1, w = 1 } }, \
+                     replication.quorum = { r = 1, w = 1 }, cache.edge.ttl = '1s' }, \
                      client.aaa = { at = 'aaa', namespace = 'aaa', \
                      arrivals.poisson = '20/s', mix = { read = 0.9, update = 0.1 } }";
     sample
         .preceded_by("locations.own.aaa = { latitude = -3.0, longitude = 33.0 }")
         .with(namespace)
-}
-
-/// Upper bounds on staleness allow for a hop to the farthest location of any namespace. This adds
-/// one as remote as the unrelated location, so that both runs have the same bounds.
-fn with_remote_location(sample: &Sample) -> Sample {
-    sample.with(
-        "locations.own.zzz = { latitude = -3.0, longitude = 33.0 }, \
-         namespace.zzz = { keys.count = 1, replicas = ['zzz'] }, \
-         client.zzz = { at = 'zzz', namespace = 'zzz', reads = '1/s' }",
-    )
 }
 
 /// All rows of the namespace `kv`, unless the scenario is invalid or has too many waiting requests.
@@ -47,7 +37,6 @@ fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
 fn an_unrelated_namespace_changes_nothing() {
     let mut compared = 0;
     coupled().check(400, |sample| {
-        let sample = &with_remote_location(sample);
         let Some(alone) = rows_of_kv(sample) else {
             return;
         };
