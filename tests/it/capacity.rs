@@ -343,3 +343,15 @@ fn oversampled_writes_add_no_load() {
         assert!(value(&results, "queue_wait") < 20e-6, "{writes}");
     }
 }
+
+/// The busiest region gets 46,000 requests/s, and its 14 machines can serve 56,000.
+#[test]
+#[ignore = "slow"]
+fn noise_in_a_tiny_sample_is_not_saturation() {
+    let scenario = std::fs::read_to_string(root().join("scenarios/capacity-plan.toml")).unwrap();
+    let results = run(
+        &scenario,
+        "--trials 2 --set sample=20000 --set minimize=off --set machines=14",
+    );
+    assert_covers(metric(&results, "utilization"), 46.0 / 56.0);
+}

@@ -34,6 +34,7 @@ pub(super) struct LoadSeries<'a> {
     dispersion: f64,
     /// The most work per server that closed-loop clients can queue up, in nanoseconds.
     bounded_backlog: f64,
+    is_sampled: bool,
 }
 
 /// Totals for a window in nanoseconds, averaged over the trials.
@@ -102,6 +103,7 @@ impl<'a> LoadSeries<'a> {
         LoadSeries {
             dispersion: dispersion(&tallies) / servers / count,
             bounded_backlog: trials.case.closed_loops().clients * dispersion(&tallies) / servers,
+            is_sampled: trials.case.sample.is_some(),
             tallies,
             servers,
             bins,
@@ -143,10 +145,23 @@ impl<'a> LoadSeries<'a> {
     /// Estimates the utilization of the whole series, which covers a phase of this `stage`.
     pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<SampledEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
-        if busiest.estimate.value < 1.0 && !self.backlogs(stage).is_empty() {
-            return self.saturated();
+        let backlogs = self.backlogs(stage);
+        if busiest.estimate.value >= 1.0 || backlogs.is_empty() {
+            return Some(busiest);
         }
-        Some(busiest)
+
+        let saturated = self.saturated()?;
+        if !self.is_sampled {
+            return Some(saturated);
+        }
+
+        // Sampling noise can look like a backlog, so the interval reaches down to what is certain.
+        let (low, _) = busiest.estimate.interval.unwrap_or_default();
+        let certain = backlogs
+            .iter()
+            .map(|window| self.lower_bound(window))
+            .fold(low, f64::max);
+        Some(saturated.covering(certain.min(1.0)))
     }
 
     /// Returns the utilization at each position, as a step function that peaks at
