@@ -10,6 +10,7 @@ thread. Defects are bold: a refusal, over twice the budget or 1 GB, and an incon
 presets, that includes thresholds at twice the reported values, as in length.py.
 
 Each capacity task also runs as a search, and with a hundred times the traffic, keys, and machines.
+The key count stops at its limit of 100 million.
 """
 
 import argparse
@@ -28,6 +29,7 @@ WORKLOADS = {
     "5,000 reads/s": {"reads": "5000/s", "writes": "5/s"},
     "200,000 reads/s": {"reads": "200000/s", "writes": "200/s"},
 }
+MAX_KEYS = 100_000_000
 REMARKS = {
     "can't keep up": "overloaded",
     "does not allow": "over a limit",
@@ -76,7 +78,7 @@ def task_row(arguments, task):
     count = keys["count"] if isinstance(keys, dict) else keys
     larger = [
         "traffic=100x",
-        f"keys.count={100 * count}",
+        f"keys.count={min(100 * count, MAX_KEYS)}",
         f"machines={100 * namespace.get('machines', 1)}",
     ]
 

@@ -338,7 +338,7 @@ impl Needs {
             needs.depend_on(Dependence::MeasuredHedges);
         }
 
-        // Hedges at a quantile add a fixed fraction of requests, however long the waits are.
+        // Hedges at a quantile add a fixed fraction of requests, except in a `hedge_storm`.
         if policy.hedges_by_quantile() {
             needs.disturb(Disturbance::Variation, "hedged reads");
         } else if policy.hedge().is_some() {

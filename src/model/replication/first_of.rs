@@ -53,6 +53,14 @@ impl FirstOf {
         self.repair != ReadRepair::None
     }
 
+    /// Returns how many responses a read waits for, unless that varies.
+    pub(super) fn quorum(&self) -> Option<u16> {
+        match self.asked {
+            Asked::Pool { selection, .. } => Some(selection.needed),
+            Asked::Custom(_) => None,
+        }
+    }
+
     #[inline]
     pub(super) fn hedge(&self) -> Option<HedgeAfter> {
         match self.asked {

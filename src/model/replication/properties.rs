@@ -496,6 +496,14 @@ impl Policy {
         }
     }
 
+    /// Returns how many responses a quorum read waits for, or `None` for other reads.
+    pub(crate) fn read_quorum(&self) -> Option<u16> {
+        match &self.traits.reads {
+            ReadPlan::FirstOf(plan) => plan.quorum(),
+            ReadPlan::Local | ReadPlan::Steps(_) => None,
+        }
+    }
+
     /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
     #[inline]
     pub fn hedges_by_quantile(&self) -> bool {

@@ -49,10 +49,19 @@ impl QueueForecast {
                 load.peak_busy = HEADROOM * peaks[station].max(cold)
                     / f64::from(case.stations[station].sharding.machines);
             }
+
+            // Headroom would turn a load that risks a storm into an overload, which doesn't.
+            let expected = Load {
+                busy: load.busy / HEADROOM,
+                peak_busy: load.peak_busy / HEADROOM,
+                ..load
+            };
             match rules.model(resource, load) {
                 QueueModel::Quiet => QueueForecast::Quiet,
-                QueueModel::Busy => QueueForecast::Busy,
-                QueueModel::Unknown(_) => QueueForecast::Unknown,
+                QueueModel::Busy if case.hedge_storm(resource, expected).is_none() => {
+                    QueueForecast::Busy
+                }
+                QueueModel::Busy | QueueModel::Unknown(_) => QueueForecast::Unknown,
             }
         };
         resources

@@ -198,9 +198,11 @@ impl<'a> Stations<'a> {
 
         let rules = QueueRules::new(case);
         let unknown = case.resources().into_iter().filter_map(|resource| {
-            match rules.model(resource, load(resource)?) {
+            let load = load(resource)?;
+            match rules.model(resource, load) {
                 QueueModel::Unknown(queue) => Some(queue),
-                QueueModel::Quiet | QueueModel::Busy => None,
+                QueueModel::Busy => case.hedge_storm(resource, load),
+                QueueModel::Quiet => None,
             }
         });
         unknown.min_by_key(|queue| Reverse(queue.reach))

@@ -16,6 +16,7 @@
 //! the expectation of the full counts (D. G. Horvitz, D. J. Thompson, A generalization of sampling
 //! without replacement from a finite universe, JASA 47, 1952).
 
+mod hedge_storm;
 mod permission;
 mod queues;
 mod rare_writes;

@@ -219,6 +219,22 @@ fn busy_queues_need_independent_arrivals() {
     }
 }
 
+/// With 0.35 ms per request, the replicas are 77% busy, or 112% if every read is hedged.
+#[test]
+#[ignore = "slow"]
+fn hedges_must_fit_into_the_spare_capacity() {
+    for (mean, risks_storm) in [("0.25ms", false), ("0.35ms", true)] {
+        let queue = unknown_queue(&[
+            "namespace.kv.replicas={ FRA = 3 }",
+            "namespace.kv.replication.quorum={ reads_to = 'random', hedge.quantile = 0.99 }",
+            "site.store.concurrency=1",
+            &format!("site.store.service.read={{ exponential.mean = '{mean}' }}"),
+            &format!("site.store.service.write='{mean}'"),
+        ]);
+        assert_eq!(queue.is_some(), risks_storm, "{mean}: {queue:?}");
+    }
+}
+
 /// Each of these once passed a threshold on latency that a full run fails, or the reverse.
 #[test]
 #[ignore = "slow"]

@@ -1,0 +1,77 @@
+//! Detects the loads at which hedged reads can overload a replica by themselves.
+//!
+//! Hedging at the p99 normally adds 1% more reads. But while a queue grows, every read is slower
+//! than the p99 so far. With a read quorum of two, hedges then turn 80% utilization into 120%, and
+//! the queue never drains (a metastable failure). One long queue is enough to start this, and a
+//! sample doesn't see individual queues.
+
+use edgelag_base::math::{exp, pow};
+
+use crate::case::{Case, Load, Namespace, Reach, Resource, UnknownQueue};
+use crate::faults::{FaultEffect, LinkImpairment};
+use crate::hedge_delay::HedgeAfter;
+use crate::station::{ServiceKind, StationSpec, waiting_probability};
+
+/// A storm is practically impossible if at most this fraction of requests could start one.
+const NEGLIGIBLE_RISK: f64 = 1e-9;
+
+impl Case {
+    /// Returns an unknown queue if a sample could miss a hedge storm under this load.
+    pub fn hedge_storm(&self, resource: Resource, load: Load) -> Option<UnknownQueue> {
+        let Resource::Servers(index) = resource else {
+            return None;
+        };
+
+        let station = &self.stations[index];
+        let is_at_risk = self
+            .namespaces
+            .iter()
+            .filter(|namespace| namespace.read_station(station.at) == Some(index))
+            .filter_map(|namespace| self.storm_risk(namespace, station, load))
+            .any(|risk| risk > NEGLIGIBLE_RISK);
+        is_at_risk.then(|| UnknownQueue {
+            name: self.resource_name(resource),
+            reason: "with enough hedged reads to overload them".to_owned(),
+            reach: Reach::Traffic,
+        })
+    }
+
+    /// Returns the probability of a wait at which hedges use up all spare capacity, if they can.
+    fn storm_risk(&self, namespace: &Namespace, station: &StationSpec, load: Load) -> Option<f64> {
+        let HedgeAfter::Quantile(quantile) = namespace.policy.hedge()? else {
+            return None;
+        };
+        let quorum = f64::from(namespace.policy.read_quorum()?);
+        let concurrency = f64::from(station.concurrency?);
+        let busy = load.busy.max(load.peak_busy);
+
+        // The fraction of reads whose hedges fit. If none do, a sample sees the overload anyway.
+        let affordable = quorum * (concurrency / busy - 1.0);
+        if !(0.0..1.0).contains(&affordable) {
+            return None;
+        }
+        if self
+            .faults
+            .iter()
+            .any(|fault| delays_responses(&fault.effect))
+        {
+            return Some(1.0);
+        }
+
+        // A read waits for the slowest member of its quorum.
+        let service = station.service.of(ServiceKind::ReplicaRead)?;
+        let read_time = |fraction| service.quantile(pow(fraction, 1.0 / quorum)).as_secs_f64();
+        let critical_wait = (read_time(quantile.as_f64()) - read_time(1.0 - affordable)).max(0.0);
+
+        // Waits have an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24, 1962).
+        let decay_rate = 2.0 * (concurrency - busy) / load.service;
+        Some(waiting_probability(concurrency, busy) * exp(-decay_rate * critical_wait))
+    }
+}
+
+fn delays_responses(effect: &FaultEffect) -> bool {
+    match effect {
+        FaultEffect::Link { impairment, .. } => !matches!(impairment, LinkImpairment::Down),
+        other => matches!(other, FaultEffect::Slow { .. }),
+    }
+}
