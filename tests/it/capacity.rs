@@ -355,3 +355,53 @@ fn noise_in_a_tiny_sample_is_not_saturation() {
     );
     assert_covers(metric(&results, "utilization"), 46.0 / 56.0);
 }
+
+/// A few waiting requests among 270 machines once counted as a backlog that never drained.
+#[test]
+#[ignore = "slow"]
+fn a_large_idle_cluster_recovers() {
+    let scenario = "seed = 101
+        trials = 8
+        duration = '120s'
+        sample = 60_000
+        fault.incident = { what.partition.at = 'FRA', start = '20s', for = '40s' }
+        [namespace.kv]
+        keys = { count = 30_000, popularity.zipf = 0.7 }
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication = 'multi-primary'
+        machines = 90
+        concurrency = 4
+        service.exponential.mean = '0.075040253s'
+        cache.edge.ttl = '10s'
+        timeout = '5s'
+        [client.users]
+        at = { IAD = 3, FRA = 2, SIN = 1 }
+        reads = '2500/s'
+        writes = '125/s'
+        write_keys.popularity = 'uniform'
+        timeout = '1s'
+        retries = { retries = 1, backoff = '0.2s' }";
+
+    // The connection resumes after 11 s, and stale entries last for one more TTL.
+    assert!(value(&run(scenario, "--show recovery"), "recovery") < 30.0);
+}
+
+/// A sample simulates all traffic right after a cold start, so each of those waits counts as one.
+#[test]
+#[ignore = "slow"]
+fn waits_in_a_short_cold_start_have_an_interval() {
+    let scenario = "start = 'cold'
+        trials = 8
+        duration = '900s'
+        sample = 60_000
+        require = ['queue_wait.p99 < 100ms']
+        client.users = { at = 'IAD', reads = '333/s', writes = '17/s' }
+        [namespace.kv]
+        keys = { count = 300_000, popularity.zipf = 0.7 }
+        replicas = ['IAD']
+        machines = 50
+        concurrency = 1
+        service = '14ms'
+        cache.edge.ttl = '10s'";
+    assert_eq!(status(&run(scenario, "")), "pass");
+}

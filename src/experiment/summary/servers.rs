@@ -33,7 +33,7 @@ pub(super) fn rows(period: &PhaseTrials) -> Vec<Row> {
     for (index, _) in case.limited_stations() {
         let station = &case.stations[index];
         let tallies = outcome.station_tallies(index);
-        let sample = EffectiveSample::from_station(case, &tallies);
+        let sample = period.narrow(EffectiveSample::from_station(case, &tallies));
         let mut table = ScopeTable::new(
             outcome,
             period.scope(Scope::from_station(case, station)),

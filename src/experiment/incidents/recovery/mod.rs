@@ -368,12 +368,13 @@ fn backlog(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx, batch_count
                 .into_iter()
                 .map(|tally| &tally.bins),
         );
+        let machines = f64::from(case.stations[station].sharding.machines);
         for (counts, load) in batches.iter_mut().flatten().zip(loads.iter().flatten()) {
-            counts.events += load.queued as f64 / 1e9;
+            counts.events += load.queued as f64 / 1e9 / machines;
         }
     }
 
-    // An average of less than one waiting request is no backlog.
+    // An average of less than one waiting request per machine is no backlog.
     Signal {
         batches,
         floor: 1.0,
