@@ -15,6 +15,8 @@ use super::selection::ReadSelector;
 const MAX_SHARE: f64 = 0.1;
 /// It may always simulate this many operations, which take about a tenth of a second.
 const MIN_OPERATIONS: f64 = 100_000.0;
+/// A sampled trial has to be repeated in full, which takes a few seconds at this size.
+const MAX_SAMPLED_OPERATIONS: f64 = 1e6;
 /// One run records the flows, and one traces a key.
 const RUNS: f64 = 2.0;
 
@@ -73,6 +75,9 @@ impl FailingTrial {
             .iter()
             .position(|case| case.label == self.case)?;
         let case = &scenario.cases[position];
+        if case.sample.is_some() && case.simulated_operations() > MAX_SAMPLED_OPERATIONS {
+            return None;
+        }
 
         let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());
 
