@@ -58,6 +58,11 @@ impl Response {
         }
     }
 
+    /// Returns the version that a read found, or that an update's put was based on.
+    pub(crate) fn version_read(&self) -> Version {
+        self.operation.base.unwrap_or(self.snapshot.version)
+    }
+
     /// The step that traces a successful read.
     pub(crate) fn answered_step(&self, verdict: Verdict) -> StepKind {
         let read = &self.operation;

@@ -57,9 +57,7 @@ pub(super) fn candidates(
     changes.extend(failing.changes_of_namespaces());
     // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a
     // cache only after a whole TTL.
-    if failing.has(&TOO_EARLY) || failing.has(&[FlowFailure::Error]) {
-        changes.push(failing.retries());
-    }
+    changes.extend(failing.retries());
 
     let singles = changes.into_iter().map(Candidate::from);
     singles.chain(combinations).collect()
@@ -85,6 +83,11 @@ impl FailingFlow<'_> {
     fn fails_at(&self, step: usize, causes: &[FlowFailure]) -> bool {
         let mut at_step = self.failures.iter().filter(|it| it.last_step() == step);
         at_step.any(|it| causes.contains(&it.cause))
+    }
+
+    /// Returns true if a step can tell that its version is too old, and read again.
+    fn can_react(&self, step: &FlowStep) -> bool {
+        step.kind == OpKind::Read && self.case().knows_required_version(self.flow, step)
     }
 
     /// A wait that outlasts the old values that most flows saw.
@@ -171,7 +174,8 @@ impl FailingFlow<'_> {
     fn by_version(&self) -> Option<Change> {
         let is_cached =
             |read: &DependentRead| self.case().namespaces[read.step.namespace].has_caches();
-        let reads = dependent_reads(self.flow).filter(|it| is_cached(it) && !it.is_by_version);
+        let reads = dependent_reads(self.flow)
+            .filter(|it| is_cached(it) && !it.is_by_version && self.can_react(it.step));
         let keys: Vec<_> = reads
             .map(|it| step_key(self.flow, it.index, "by_version"))
             .collect();
@@ -192,6 +196,9 @@ impl FailingFlow<'_> {
     /// The steps after the first read that fails wait with it.
     fn wait_before_read(&self) -> Option<Change> {
         let read = dependent_reads(self.flow).find(|it| self.fails_at(it.index, &TOO_EARLY))?;
+        if !self.case().knows_required_version(self.flow, read.step) {
+            return None;
+        }
         self.wait(&[(self.flow, read.index)], "before the read")
     }
 
@@ -215,29 +222,43 @@ impl FailingFlow<'_> {
     }
 
     /// Repeats the steps that fail.
-    fn retries(&self) -> Change {
-        let steps = (0..self.flow.steps.len()).filter(|&it| {
-            self.fails_at(it, &TOO_EARLY) || self.fails_at(it, &[FlowFailure::Error])
-        });
-        let keys: Vec<_> = steps.map(|it| step_key(self.flow, it, "retries")).collect();
-
-        self.longer(Duration::ZERO, self.ample_wait().half(), move |backoff| {
-            let last = Duration::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
-            let longest = if last > LONGEST_BACKOFF {
-                format!(", longest = \"{}\"", written(last))
+    fn retries(&self) -> Option<Change> {
+        let steps = self.flow.steps.iter().enumerate().filter(|&(index, step)| {
+            if step.kind == OpKind::Read && step.requirement.is_some() {
+                self.can_react(step)
+                    && (self.fails_at(index, &TOO_EARLY)
+                        || self.fails_at(index, &[FlowFailure::Error]))
             } else {
-                String::new()
-            };
-            // With jitter, half of the flows would give up earlier.
-            let rule = format!(
-                "{{ retries = {RETRIES}, backoff = \"{}\"{longest}, jitter = false }}",
-                written(backoff)
-            );
-            Fix::new(
-                format!("{RETRIES} retries, backoff {}", spoken(backoff)),
-                assign(&keys, &rule),
-            )
-        })
+                self.fails_at(index, &[FlowFailure::Error])
+            }
+        });
+        let keys: Vec<_> = steps
+            .map(|(index, _)| step_key(self.flow, index, "retries"))
+            .collect();
+        if keys.is_empty() {
+            return None;
+        }
+
+        Some(
+            self.longer(Duration::ZERO, self.ample_wait().half(), move |backoff| {
+                let last =
+                    Duration::from_nanos(backoff.as_nanos().saturating_mul(1 << (RETRIES - 1)));
+                let longest = if last > LONGEST_BACKOFF {
+                    format!(", longest = \"{}\"", written(last))
+                } else {
+                    String::new()
+                };
+                // With jitter, half of the flows would give up earlier.
+                let rule = format!(
+                    "{{ retries = {RETRIES}, backoff = \"{}\"{longest}, jitter = false }}",
+                    written(backoff)
+                );
+                Fix::new(
+                    format!("{RETRIES} retries, backoff {}", spoken(backoff)),
+                    assign(&keys, &rule),
+                )
+            }),
+        )
     }
 
     /// Only for reads that require one version: `keep` would make the others require more. `delay`
@@ -342,10 +363,10 @@ impl<'f> WritePair<'f> {
     }
 }
 
-/// Exchanges what two steps do. Their positions and waits stay.
+/// Exchanges what two steps do. Their locations, sessions, and waits stay.
 fn swap_operations([a, b]: [&mut Table; 2]) {
     std::mem::swap(a, b);
-    for key in ["at", "after"] {
+    for key in ["at", "session", "after"] {
         let of_a = b.remove(key).map(|value| (key.to_owned(), value));
         let of_b = a.remove(key).map(|value| (key.to_owned(), value));
         a.extend(of_a);

@@ -2,7 +2,7 @@
 
 use edgelag_base::{Duration, NamespaceIx, Probability};
 use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Adjustable, Namespace};
+use edgelag_model::case::{Adjustable, Case, Namespace, Population};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::replication::{
     Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec,
@@ -218,8 +218,10 @@ impl<'a> ChangeList<'a> {
         let case = self.context.case;
         let mut keys: Vec<String> = Vec::new();
         for clients in case.clients(self.read.namespace) {
-            let step = clients.step;
-            if step.is_some_and(|it| case.flows[it.flow].requires_own_write(it.index)) {
+            if let Some(step) = clients.step
+                && case.flows[step.flow].requires_own_write(step.index)
+                && knows_version(case, clients)
+            {
                 keys.push(format!(
                     "client.{}.primary_after_write",
                     quoted(&clients.name)
@@ -241,8 +243,14 @@ impl<'a> ChangeList<'a> {
     }
 
     fn add_token(&mut self, name: &str, when_behind: &str) {
-        let mut clients = self.context.case.clients(self.read.namespace);
-        let could_carry = clients.any(|it| it.sessions.is_some() || it.step.is_some());
+        let case = self.context.case;
+        let could_carry = case.clients(self.read.namespace).any(|clients| {
+            clients
+                .sessions
+                .as_ref()
+                .is_some_and(|sessions| sessions.users.is_some())
+                || knows_version(case, clients)
+        });
         if could_carry && self.toml_at("token").is_none() {
             let setting = format!("token.when_behind={when_behind}");
             self.add(Customer(Adjustable::Token), name, &setting);
@@ -734,4 +742,12 @@ fn larger_quorums(size: u16, other: u16, copies: u16) -> impl Iterator<Item = u1
     [overlapping, size + 1]
         .into_iter()
         .filter(move |&larger| larger > size && larger <= copies)
+}
+
+/// Returns true if these clients take a step whose session knows the version that it requires.
+fn knows_version(case: &Case, clients: &Population) -> bool {
+    clients.step.is_some_and(|step| {
+        let flow = &case.flows[step.flow];
+        case.knows_required_version(flow, &flow.steps[step.index])
+    })
 }

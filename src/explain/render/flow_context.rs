@@ -2,6 +2,7 @@
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, Flow, FlowFailure, FlowStep};
+use edgelag_model::workload::OpKind;
 use edgelag_sim::Record;
 
 use crate::analysis::{DecisiveWrite, FlowExplanation, StepFacts};
@@ -25,6 +26,12 @@ impl<'a> FlowContext<'a> {
 
     pub(super) fn cause(&self) -> FlowFailure {
         self.facts.flow().cause
+    }
+
+    /// Returns true if the last step is an update that erased an earlier step's change.
+    pub(super) fn is_overwrite(&self) -> bool {
+        self.cause() == FlowFailure::ReadYourWrites
+            && self.spec().steps[self.facts.last.step].kind == OpKind::Update
     }
 
     /// For how long the last step can still have a version that was replaced.

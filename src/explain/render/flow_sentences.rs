@@ -42,6 +42,7 @@ fn problem(context: &FlowContext) -> String {
 
     match context.cause() {
         FlowFailure::TooNew => format!("needs a version of {key} that is no longer kept"),
+        _ if context.is_overwrite() => format!("overwrites what step {number} wrote"),
         FlowFailure::ReadYourWrites => format!("does not find what step {number} wrote"),
         _ if context.has_two_keys() => {
             format!(
@@ -169,6 +170,7 @@ fn step_sentence(context: &FlowContext, step: usize, facts: Option<&StepFacts>) 
     let version = version_name(&facts.numbers, last.version());
     match kind {
         OpKind::Read => format!("{action}. {subject} got {version}."),
+        _ if !last.writes() => format!("{action}. {subject} was based on {version}."),
         _ => format!("{action}. The store acknowledged {version} at {ended}."),
     }
 }

@@ -30,7 +30,7 @@ edgelag_base::named! {
         TooNew = "too_new",
         /// A read found an older version than belongs to what an earlier step wrote or saw.
         TooOld = "too_old",
-        /// A read did not find what the flow itself had written.
+        /// A read missed an earlier step's write, or an update overwrote it.
         ReadYourWrites = "read_your_writes",
         /// An operation got no response.
         Error = "error",
@@ -48,6 +48,8 @@ pub struct FlowStep {
     pub kind: OpKind,
     /// The locations from which its own is drawn; empty if it is where the user is.
     pub at: Vec<LocationIx>,
+    /// The position of the first step with the same `session` name, if it has one.
+    pub named_session: Option<usize>,
     /// The wait between the end of the step before and this one; 0 if `None`.
     pub after: Option<Dist<Duration>>,
     /// The number of items whose keys it requests at once: that of the flow, and others.
@@ -60,8 +62,29 @@ pub struct FlowStep {
     pub retries: Option<Retries>,
     /// Where a read goes that still misses after its retries; nowhere if `None`.
     pub fallback: Option<StrongRead>,
-    /// The version that a read must find; any if `None`.
+    /// The version that a read, or an update's get, must find; any if `None`.
     pub requirement: Option<Requirement>,
+}
+
+/// Identifies the steps of a flow that share a token, a pin, and knowledge of their writes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FlowSession {
+    /// See [`FlowStep::named_session`].
+    Named(usize),
+    /// All unnamed steps at this location.
+    At(LocationIx),
+}
+
+impl FlowStep {
+    /// Returns this step's session if it runs at `location`, in a flow that started at `start`.
+    pub fn session(&self, start: LocationIx, location: LocationIx) -> FlowSession {
+        match self.named_session {
+            Some(first_step) => FlowSession::Named(first_step),
+            // A user who moves between two steps takes the session along.
+            None if self.at.is_empty() => FlowSession::At(start),
+            None => FlowSession::At(location),
+        }
+    }
 }
 
 /// One of the keys that belong to each item.
@@ -144,9 +167,11 @@ impl Flow {
         })
     }
 
-    /// Whether any of its steps is a read.
+    /// Returns true if any step is a read, or an update that is checked like one.
     pub fn has_reads(&self) -> bool {
-        self.steps.iter().any(|step| step.kind == OpKind::Read)
+        self.steps
+            .iter()
+            .any(|step| step.kind == OpKind::Read || step.requirement.is_some())
     }
 
     /// Whether any of its steps can be repeated.
@@ -203,6 +228,30 @@ impl Case {
             .iter()
             .filter(|flow| client.is_none_or(|name| *name == flow.name))
             .collect()
+    }
+
+    /// Returns true if a step always shares its session with the step whose version it requires.
+    /// Only then can it carry a token for that version, or notice that it got an older one.
+    pub fn knows_required_version(&self, flow: &Flow, step: &FlowStep) -> bool {
+        let Some(requirement) = step.requirement else {
+            return false;
+        };
+
+        let earlier = &flow.steps[requirement.step];
+        let starts = &self.populations[flow.steps[0].population].at;
+        starts.iter().all(|&start| {
+            let expected = earlier.session(start, earlier.at.first().copied().unwrap_or(start));
+            [earlier, step].iter().all(|step| {
+                let locations = if step.at.is_empty() {
+                    &[start]
+                } else {
+                    &step.at[..]
+                };
+                locations
+                    .iter()
+                    .all(|&at| step.session(start, at) == expected)
+            })
+        })
     }
 
     /// Whether anything in the case can make a flow fail for this cause.

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeSet;
 
+use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability};
 
-use super::{Case, Delays, Flow, FlowFailure, FlowStep, MetricKey, MetricName, Namespace, Stat};
+use super::{Case, Delays, Flow, FlowFailure, MetricKey, MetricName, Namespace, Stat};
 use crate::cache::TierSpec;
 use crate::conflicts::UpdatesSpec;
 use crate::faults::{FaultEffect, LinkImpairment, Schedule};
@@ -116,10 +117,7 @@ impl Case {
 
             let may_be_gone = requirement.keep.is_some() && is_asked(FlowFailure::TooNew);
             let may_be_old = if flow.requires_own_write(position) {
-                let has_token = self.populations[step.population].token.is_some();
-                is_asked(FlowFailure::ReadYourWrites)
-                    && !self.sees_own_writes(step.namespace, has_token)
-                    && !self.has_fresh_fallback(step)
+                is_asked(FlowFailure::ReadYourWrites) && !self.finds_own_write(flow, position)
             } else {
                 is_asked(FlowFailure::TooOld) && self.compared_keys(flow, position).is_some()
             };
@@ -149,16 +147,51 @@ impl Case {
         self.is_never_stale(index) || (has_token && self.keeps_tokens(&self.namespaces[index]))
     }
 
-    /// Whether the fallback of a step sees all writes that committed before it began.
-    fn has_fresh_fallback(&self, step: &FlowStep) -> bool {
-        let namespace = &self.namespaces[step.namespace];
-        let is_fresh = match step.fallback {
-            None => false,
+    /// Returns true if the step at `position` always finds the earlier write that it requires.
+    fn finds_own_write(&self, flow: &Flow, position: usize) -> bool {
+        let step = &flow.steps[position];
+        if !self.knows_required_version(flow, step) {
+            return self.is_never_stale(step.namespace);
+        }
+
+        let has_token = self.populations[step.population].token.is_some();
+        let pin = self
+            .is_pinned(flow, position)
+            .then_some(StrongRead::Primary);
+        let mut strong_reads = step.fallback.into_iter().chain(pin);
+        self.sees_own_writes(step.namespace, has_token)
+            || strong_reads.any(|read| self.is_fresh(step.namespace, read))
+    }
+
+    /// Returns true if a step always arrives within `primary_after_write` of the write before it.
+    fn is_pinned(&self, flow: &Flow, position: usize) -> bool {
+        let step = &flow.steps[position];
+        let clients = &self.populations[step.population];
+        let pin = clients
+            .sessions
+            .as_ref()
+            .and_then(|sessions| sessions.primary_after_write);
+
+        let longest = |delay: Option<&Dist<Duration>>| delay.map_or(Duration::ZERO, Dist::most);
+        let latest_arrival = longest(step.after.as_ref()) + longest(clients.access_delay.as_ref());
+
+        // Another step, a retry, a failover, or a hedge could outlast the pin.
+        step.requirement
+            .is_some_and(|required| required.step + 1 == position)
+            && !self.namespaces[step.namespace].has_faults
+            && (step.retries.or(clients.retries).is_none()
+                || !self.namespaces[step.namespace].may_fail)
+            && clients.hedge.is_none()
+            && pin.is_some_and(|pin| latest_arrival < pin)
+    }
+
+    /// Returns true if a strong read sees all writes that committed before it began.
+    fn is_fresh(&self, index: NamespaceIx, read: StrongRead) -> bool {
+        let namespace = &self.namespaces[index];
+        let is_fresh = match read {
             // A replaced leader may not know it.
-            Some(StrongRead::Primary) => {
-                !namespace.has_faults || namespace.policy.election().is_none()
-            }
-            Some(StrongRead::Quorum) => namespace.policy.majority_reads_are_fresh(),
+            StrongRead::Primary => !namespace.has_faults || namespace.policy.election().is_none(),
+            StrongRead::Quorum => namespace.policy.majority_reads_are_fresh(),
         };
         is_fresh && namespace.change_stream.is_none() && self.keeps_all_writes(namespace)
     }

@@ -50,7 +50,7 @@ use crate::workload::{OpKind, Peak};
 pub use change_stream::ChangeStream;
 pub use closed_loops::ClosedLoops;
 pub use delays::Delays;
-pub use flow::{Flow, FlowFailure, FlowStep, Item, ItemKey, Requirement, StepRef};
+pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use guarantees::Tail;
 pub use incidents::{Incident, IncidentKind, Phase, Stage, Timing, UnknownPhase};
 pub use key_mix::KeyMix;

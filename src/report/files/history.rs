@@ -101,11 +101,15 @@ fn observed(case: &Case, record: &Record, write_end: WriteEnd) -> Line {
         .optional(has_version.then_some(version))
 }
 
-/// `POPULATION/LOCATION/USER`.
+/// Returns `POPULATION/LOCATION/USER`, with `.STEP` for a session that starts later in a flow.
 fn client_name(case: &Case, record: &Record) -> String {
-    let population = &case.populations[record.client.population].name;
+    let population = &case.populations[record.client.population];
     let home = &case.locations[record.client.home].name;
-    format!("{population}/{home}/{}", record.client.number)
+    let user = format!("{}/{home}/{}", population.name, record.client.number);
+    match population.step {
+        Some(step) if step.index > 0 => format!("{user}.{}", step.index + 1),
+        _ => user,
+    }
 }
 
 /// `NAMESPACE/KEY`.

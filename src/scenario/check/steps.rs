@@ -158,10 +158,10 @@ fn check_step(step: &Spanned<StepSpec>, errors: &mut Vec<Diagnostic>) {
     if let Some(keys) = &spec.keys {
         check_key_count(keys, errors);
     }
-    if let Some(name) = &spec.key
-        && let Err(problem) = check_name(name.get_ref())
-    {
-        errors.push(Diagnostic::from_problem(problem, name.span()));
+    for name in spec.key.iter().chain(&spec.session) {
+        if let Err(problem) = check_name(name.get_ref()) {
+            errors.push(Diagnostic::from_problem(problem, name.span()));
+        }
     }
     if let Some(retries) = &spec.retries {
         check_retries(retries, errors);
@@ -198,14 +198,17 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
 fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
     let requires = step.requires.value().copied();
     for (key, span) in step.keys_of_requirement() {
-        let reason = if kind == OpKind::Read {
-            match (key, requires) {
-                ("keep", Some(Requires::AtLeast)) => "with `at-least`, any newer version will do",
-                ("keep" | "by_version", Some(Requires::Nothing)) => "the read requires nothing",
-                _ => continue,
+        let reason = match (kind, key, requires) {
+            (OpKind::Read, "keep", Some(Requires::AtLeast)) => {
+                "with `at-least`, any newer version will do"
             }
-        } else {
-            "only a read requires a version"
+            (OpKind::Read, "keep" | "by_version", Some(Requires::Nothing)) => {
+                "the read requires nothing"
+            }
+            (OpKind::Read, ..)
+            | (OpKind::Update, "requires", Some(Requires::AtLeast | Requires::Nothing)) => continue,
+            (OpKind::Update, ..) => "an update accepts any newer version",
+            (OpKind::Write | OpKind::Delete, ..) => "only a read requires a version",
         };
         errors.push(Diagnostic::new_with_help(
             format!("`{key}` has no effect: {reason}"),
@@ -272,6 +275,8 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     };
     let operations = spec.operations_of_steps();
     let is_read = |operation: &StepOperation| operation.kind == OpKind::Read;
+    let has_get =
+        |operation: &StepOperation| is_read(operation) || operation.kind == OpKind::Update;
 
     let mut pairs = operations.array_windows();
     if pairs.clone().any(|[a, b]| a.namespace != b.namespace) {
@@ -280,7 +285,7 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
             window.span(),
             "put the keys into one namespace, and give each step a `key`",
         ));
-    } else if spec.sessions.is_none() && !pairs.any(|[a, b]| !is_read(a) && is_read(b)) {
+    } else if spec.sessions.is_none() && !pairs.any(|[a, b]| !is_read(a) && has_get(b)) {
         errors.push(Diagnostic::new_with_help(
             "`primary_after_write` has no effect: no step reads after a write",
             window.span(),
@@ -300,6 +305,8 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
         for (step, written) in flow.steps.iter().zip(written) {
             errors.extend(merging_error(case, flow, step, written.span()));
             errors.extend(fallback_error(case, step, written.get_ref()));
+            errors.extend(session_error(case, flow, step, written.get_ref()));
+            errors.extend(batch_error(case, step, written.get_ref()));
 
             let first = &flow.steps[0];
             let origins = [first.key.origin, step.key.origin];
@@ -314,6 +321,49 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
             }
         }
     }
+}
+
+/// Rejects a read that reacts to a version that only another session has seen.
+fn session_error(case: &Case, flow: &Flow, step: &FlowStep, spec: &StepSpec) -> Option<Diagnostic> {
+    let earlier = step.requirement?.step + 1;
+    if step.kind != OpKind::Read || case.knows_required_version(flow, step) {
+        return None;
+    }
+
+    let reactions = [
+        ("retries", span_of(spec.retries.as_ref())),
+        ("fallback", span_of(spec.fallback.as_ref())),
+        (
+            "by_version",
+            span_of(spec.by_version.as_ref().filter(|flag| *flag.get_ref())),
+        ),
+    ];
+    let (key, span) = reactions
+        .into_iter()
+        .find_map(|(key, span)| Some((key, span?)))?;
+    Some(Diagnostic::new_with_help(
+        format!(
+            "`{key}` needs to know the version from step {earlier}, which is in another session"
+        ),
+        span,
+        "if that step passes its version on, give both steps the same name: session = \"user\"",
+    ))
+}
+
+fn batch_error(case: &Case, step: &FlowStep, spec: &StepSpec) -> Option<Diagnostic> {
+    let keys = spec.keys.as_ref()?;
+    let available = item_count(case, step);
+    (usize::from(step.keys) > available).then(|| {
+        let name = &case.namespaces[step.namespace].name;
+        Diagnostic::new_with_help(
+            format!(
+                "the step requests {} distinct keys, but `{name}` has {available} to choose from",
+                step.keys
+            ),
+            keys.span(),
+            "request fewer keys, or add keys to the namespace",
+        )
+    })
 }
 
 fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Diagnostic> {
@@ -342,6 +392,10 @@ fn fallback_error(case: &Case, step: &FlowStep, written: &StepSpec) -> Option<Di
 
 fn key_count(case: &Case, step: &FlowStep) -> usize {
     case.namespaces[step.namespace].catalog.count()
+}
+
+fn item_count(case: &Case, step: &FlowStep) -> usize {
+    key_count(case, step) / usize::from(step.key.of)
 }
 
 /// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".
@@ -386,7 +440,7 @@ fn different_items_error(
     step: &FlowStep,
     span: SourceRange,
 ) -> Option<Diagnostic> {
-    let items_of = |step: &FlowStep| key_count(case, step) / usize::from(step.key.of);
+    let items_of = |step: &FlowStep| item_count(case, step);
     if items_of(first) == items_of(step) {
         return None;
     }

@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx};
+use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx, Spanned};
 use edgelag_model::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
+use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
 use crate::check::names::find_namespace;
@@ -50,8 +51,10 @@ impl ClientDrafts<'_> {
         let changes: Vec<Flow> = drafts.iter().map(|(_, flow)| flow.clone()).collect();
         for (spec, mut flow) in drafts {
             for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
-                flow.steps[index].requirement =
-                    resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
+                if depends_on_read(&flow.steps[index], file) {
+                    flow.steps[index].requirement =
+                        resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
+                }
             }
             self.add_flow(flow, spec, file);
         }
@@ -128,17 +131,24 @@ impl FlowResolver<'_, '_> {
         index: PopulationIx,
         clients: &Population,
     ) -> Option<Flow> {
-        let steps = spec.steps.value()?.iter();
+        let specs = spec.steps.value()?;
         // Collected in two stages, so that every step reports its errors.
-        let steps: Vec<Option<FlowStep>> =
-            steps.map(|step| self.step(step.get_ref(), index)).collect();
+        let steps: Vec<Option<FlowStep>> = specs
+            .iter()
+            .map(|step| self.step(step.get_ref(), specs, index))
+            .collect();
         Some(Flow {
             name: clients.name.clone(),
             steps: steps.into_iter().collect::<Option<_>>()?,
         })
     }
 
-    fn step(&mut self, spec: &StepSpec, population: PopulationIx) -> Option<FlowStep> {
+    fn step(
+        &mut self,
+        spec: &StepSpec,
+        all: &[Spanned<StepSpec>],
+        population: PopulationIx,
+    ) -> Option<FlowStep> {
         let operation = spec.operations().next()?;
         let namespace = find_namespace(operation.namespace, self.file, self.errors)?;
 
@@ -154,11 +164,17 @@ impl FlowResolver<'_, '_> {
             None => Vec::new(),
         };
 
+        let first_with = |name| {
+            all.iter()
+                .position(|step| step.get_ref().session.value() == Some(name))
+        };
+
         Some(FlowStep {
             population,
             namespace,
             kind: operation.kind,
             at,
+            named_session: spec.session.value().and_then(first_with),
             after: spec.after.value().cloned(),
             keys: spec.keys.value().copied().unwrap_or(1),
             key,
@@ -167,6 +183,19 @@ impl FlowResolver<'_, '_> {
             fallback: spec.fallback.value().copied(),
             requirement: None,
         })
+    }
+}
+
+/// Returns true if a step's outcome depends on the version that its client reads.
+fn depends_on_read(step: &FlowStep, file: &ScenarioFile) -> bool {
+    let namespace = file.namespace_at(step.namespace);
+    match step.kind {
+        OpKind::Read => true,
+        OpKind::Update => {
+            !namespace.merges_writes()
+                && !matches!(namespace.updates.value(), Some(UpdatesSpec::AtOwner))
+        }
+        OpKind::Write | OpKind::Delete => false,
     }
 }
 
@@ -180,14 +209,16 @@ fn resolve_requirement(
 ) -> Option<Requirement> {
     let step = &flow.steps[index];
     let requires = spec.requires.value().copied();
-    if step.kind != OpKind::Read || requires == Some(Requires::Nothing) {
+    if requires == Some(Requires::Nothing) {
         return None;
     }
 
+    // An update can't require the version of a change that it may be about to write itself.
     let is_linked = |earlier: &FlowStep| {
-        changes
-            .iter()
-            .any(|change| change.changes_both(earlier.key, step.key))
+        step.kind == OpKind::Read
+            && changes
+                .iter()
+                .any(|change| change.changes_both(earlier.key, step.key))
     };
     let before = &flow.steps[..index];
     // A read in between must not relieve the step of the flow's own write, or of some of its keys.

@@ -65,7 +65,7 @@ pub(crate) struct ClientSpec {
     #[schemars(extend("x-whole" = true, "x-replaces" = ["reads", "writes", "updates", "deletes"]))]
     pub(crate) mix: Option<Spanned<Mix>>,
     /// A flow: each arrival runs these steps in order, on the same key. Replaces `namespace` and
-    /// `mix`. Without `sessions`, each flow is a new user's session.
+    /// `mix`. Without `sessions`, each flow has a new user.
     #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "namespace", "mix", "trace", "flash"]))]
     pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.

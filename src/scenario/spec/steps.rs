@@ -21,17 +21,21 @@ pub(crate) struct StepSpec {
     /// Writes the flow's key to this namespace. Keys that one flow writes are one change: their
     /// versions belong together.
     pub(crate) write: Option<Spanned<String>>,
-    /// Reads the flow's key from this namespace, changes it, and writes it back.
+    /// Reads the flow's key from this namespace, changes it, and writes it back. The flow fails if
+    /// that overwrites an earlier step's change.
     pub(crate) update: Option<Spanned<String>>,
     /// Deletes the flow's key from this namespace.
     pub(crate) delete: Option<Spanned<String>>,
     /// Where the step runs; by default, at the user's location. Given a list or a group, each flow
     /// picks one location at random. Not allowed in the first step.
     pub(crate) at: Option<Spanned<LocationNames>>,
+    /// A name, such as `"phone"`. Steps with the same name share a token, a pin, and knowledge of
+    /// their writes. Unnamed steps share them only if they run at the same location.
+    pub(crate) session: Option<Spanned<String>>,
     /// Delay after the previous step; 0 by default. Not allowed in the first step.
     pub(crate) after: Option<Spanned<Dist<Duration>>>,
-    /// Number of keys to request in parallel, 1 to 100; 1 by default. The first is the flow's key,
-    /// and the others are random. The step ends with the last response.
+    /// Number of distinct keys to request in parallel, 1 to 100; 1 by default. The first is the
+    /// flow's key, and the others are random. The step ends with the last response.
     pub(crate) keys: Option<Spanned<u16>>,
     /// A name of your choice, such as `"index"`, if one namespace holds several keys that belong
     /// together. Steps with different names use different keys.

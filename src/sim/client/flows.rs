@@ -6,9 +6,10 @@
 
 use rand::RngExt;
 
-use edgelag_base::{Duration, FlowIx, Version};
+use edgelag_base::{Duration, Failure, FlowIx, Version};
 use edgelag_model::cache::VersionName;
-use edgelag_model::case::{Flow, FlowFailure, FlowStep};
+use edgelag_model::case::{Flow, FlowFailure, FlowStep, Item};
+use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
@@ -20,8 +21,9 @@ use crate::flow::checker::{FlowChecker, Found, Wanted};
 use crate::flow::{Attempt, EndedPart, RunningFlow, StepRequest};
 use crate::priority;
 use crate::request_record::{PartOfChange, PartOfStep, stream_of_key};
-use crate::requests::{Operation, Response, RowTtls};
+use crate::requests::{Response, RowTtls};
 use crate::session::users::UserAt;
+use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::Purpose;
 
@@ -57,20 +59,13 @@ impl<'a> ClientHandler<'_, 'a> {
         let spec = &trial.case.flows[flow];
         let arrival = next.arrival;
 
-        let first_key = spec.steps[0].key;
-        let mut items = vec![first_key.item_of(arrival.key)];
-        let sampler = OperationSampler::new(trial, next.population, next.location);
-        for nth in 1..spec.most_keys() {
-            let further = sampler.draw(arrival.at, stream_of_key(arrival.rng_stream, nth));
-            items.push(first_key.item_of(further.key));
-        }
-
         let has_sessions = trial.case.populations[next.population].sessions.is_some();
         let mut user = None;
         if has_sessions && let Some(recorder) = &mut self.clients.recorder {
             user = recorder.choose_user(trial.case, next.population, next.location, &arrival);
         }
         let entered_at = user.map_or(next.location, |user| user.location);
+        let session = spec.steps[0].session(entered_at, entered_at);
 
         let is_measured = trial.case.measures(arrival.at);
         let weight = thinning * trial.weight(spec.steps[0].namespace, arrival.key, arrival.at);
@@ -86,10 +81,11 @@ impl<'a> ClientHandler<'_, 'a> {
             weight: if is_measured { weight } else { 0 },
             entered_at,
             user: user.map(|user| user.client),
+            sessions: Vec::from_iter(user.map(|user| (session, user.client))),
             closed_loop,
             thinning,
             change: self.clients.flows.changes.begin(),
-            items,
+            items: draw_items(trial, spec, &next),
             versions: Vec::new(),
             retries: 0,
             has_fallen_back: false,
@@ -133,7 +129,7 @@ impl<'a> ClientHandler<'_, 'a> {
         let change = running.change;
         let thinning = running.thinning;
 
-        let request_id = match (running.user, &mut self.clients.recorder) {
+        let request_id = match (running.client(), &mut self.clients.recorder) {
             (Some(client), Some(recorder)) => {
                 let user = UserAt {
                     client,
@@ -236,13 +232,29 @@ impl ClientHandler<'_, '_> {
         }
 
         if first_failure.is_some() {
-            if !self.repeat_step(id) {
+            let is_beyond_repair = parts
+                .iter()
+                .any(|part| self.may_have_overwritten(id, part.nth, &part.response));
+            if is_beyond_repair || !self.repeat_step(id) {
                 self.end_flow(id, Some(FlowFailure::Error));
             }
             return;
         }
         parts.sort_unstable_by_key(|part| part.nth);
         self.check_step(id, &parts);
+    }
+
+    /// Returns true if a put that was based on too old a version has timed out. It can still erase
+    /// an earlier step's change, which a successful retry would hide.
+    pub(super) fn may_have_overwritten(&self, id: FlowId, nth: usize, put: &Response) -> bool {
+        let checker = self.checker();
+        let updates = checker.case.namespaces[put.operation.namespace].updates;
+        put.operation.base.is_some()
+            && put.snapshot.failure == Some(Failure::TimedOut)
+            && matches!(updates, UpdatesSpec::ReadThenWrite)
+            && checker
+                .wanted(&self.clients.flows.running[id], nth)
+                .is_some_and(|wanted| checker.compare_response(put, wanted) == Found::Older)
     }
 
     /// Continues a flow whose step was answered, repeats the step, or lets the flow fail.
@@ -254,7 +266,9 @@ impl ClientHandler<'_, '_> {
         // Waiting does not bring back a version that is gone.
         let keep = step.requirement.and_then(|requirement| requirement.keep);
         let is_gone = findings.keep_needed.is_some_and(|age| Some(age) >= keep);
-        if !is_gone && findings.is_too_old && self.repeat_step(id) {
+
+        // An update has already overwritten the newer value, so only a read tries again.
+        if !is_gone && findings.is_too_old && step.kind == OpKind::Read && self.repeat_step(id) {
             return;
         }
 
@@ -349,7 +363,7 @@ impl ClientHandler<'_, '_> {
         };
         let versions = parts
             .iter()
-            .map(|part| self.newest_of_key(parts, &part.response))
+            .map(|part| part.response.snapshot.version)
             .collect();
         let running = &mut self.clients.flows.running[id];
         running.versions.push(versions);
@@ -363,26 +377,16 @@ impl ClientHandler<'_, '_> {
         } else {
             running.entered_at
         };
+        if let Some(recorder) = &mut self.clients.recorder {
+            running.enter_session(step, location, &mut recorder.users);
+        }
+
         let after = step.after.as_ref();
         let wait = after.map_or(Duration::ZERO, |after| after.first_of(rng_stream));
 
         let request = StepRequest::new(self.context.trial.case, step, rng_stream);
         let attempt = Attempt::first(self.context.now() + wait, location, rng_stream, request);
         self.schedule_attempt(id, attempt);
-    }
-
-    /// The newest version that a step has for the key of one of its operations. It may have drawn
-    /// that key twice.
-    fn newest_of_key(&self, parts: &[EndedPart], response: &Response) -> Version {
-        let Operation { namespace, key, .. } = response.operation;
-        let group = &self.groups[namespace];
-        let mut newest = response.snapshot.version;
-        for other in parts.iter().map(|part| &part.response) {
-            if other.operation.key == key && !group.sees(key, newest, other.snapshot.version) {
-                newest = other.snapshot.version;
-            }
-        }
-        newest
     }
 
     /// Counts a flow that has succeeded or failed, and lets a client in a closed loop continue.
@@ -423,4 +427,25 @@ impl ClientHandler<'_, '_> {
             self.clients.closed_loops.think(self.context, client);
         }
     }
+}
+
+/// Returns the item that a flow arrives with, followed by distinct others for its largest batch.
+fn draw_items(trial: &Trial, flow: &Flow, next: &NextArrival) -> Vec<Item> {
+    /// With extreme skew, the unused items might never come up. The first of them is then taken.
+    const MAX_DRAWS: usize = 64;
+
+    let key = flow.steps[0].key;
+    let sampler = OperationSampler::new(trial, next.population, next.location);
+    let mut items = vec![key.item_of(next.arrival.key)];
+    for nth in 1..flow.most_keys() {
+        let first_stream = stream_of_key(next.arrival.rng_stream, nth);
+        let unused =
+            std::iter::successors(Some(first_stream), |stream| Some(stream.named("redraw")))
+                .take(MAX_DRAWS)
+                .map(|stream| key.item_of(sampler.draw(next.arrival.at, stream).key))
+                .chain((0..=nth.into()).map(Item))
+                .find(|item| !items.contains(item));
+        items.extend(unused);
+    }
+    items
 }

@@ -359,7 +359,15 @@ impl ClientHandler<'_, '_> {
                 trace_id: RequestTrace::new(operation.rng_stream),
                 failure,
             });
-        if !self.retry(operation, failure) {
+
+        let part = self
+            .clients
+            .requests
+            .of(operation)
+            .and_then(|record| record.step);
+        let is_beyond_repair = part
+            .is_some_and(|part| self.may_have_overwritten(part.flow, part.nth.into(), response));
+        if is_beyond_repair || !self.retry(operation, failure) {
             self.end_operation(response, Some(failure));
         }
     }

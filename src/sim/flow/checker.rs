@@ -87,14 +87,14 @@ impl FlowChecker<'_> {
         self.compare_version(
             read.operation.namespace,
             read.operation.key,
-            read.snapshot.version,
+            read.version_read(),
             wanted,
         )
     }
 
     /// Whether the wanted value has expired or was deleted, without another change.
     pub(super) fn finds_removed(&self, read: &Response, wanted: Wanted) -> bool {
-        let response = read.snapshot.version;
+        let response = read.version_read();
         let value = match wanted {
             Wanted::Version(version) => Some(version),
             Wanted::Change(link, change) => self.changes.version_of(link, change),
@@ -169,7 +169,7 @@ impl FlowChecker<'_> {
             .live_ledger()
             .expect("one version is required");
         let replaced = if self.finds_removed(read, wanted) {
-            let response = read.snapshot.version;
+            let response = read.version_read();
             let expired = origin.expiry(read.operation.key, Version::present(response.number()));
             if expired != Time::NEVER {
                 return read

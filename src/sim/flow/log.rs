@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::{Duration, FlowIx};
+use edgelag_base::{Duration, FlowIx, Version};
 use edgelag_model::case::FlowFailure;
 
 use super::changes::Changes;
@@ -42,6 +42,8 @@ struct Culprit {
     nth: usize,
     keep_needed: Option<Duration>,
     was_removed: bool,
+    /// The outdated version that an update was based on.
+    base: Option<Version>,
     /// The change that only one of two linked keys has shown.
     change: Option<(Link, ChangeNumber)>,
 }
@@ -108,8 +110,13 @@ impl FlowLog {
         };
 
         let mut failed = Vec::new();
-        for logged in self.failed {
+        for mut logged in self.failed {
             let culprit = logged.culprit;
+            if let Some(base) = culprit.base
+                && let Some(last) = logged.attempts.iter_mut().flatten().next_back()
+            {
+                *last = find_get(records, *last, base);
+            }
 
             failed.push(FailedFlow {
                 flow: logged.flow,
@@ -128,6 +135,18 @@ impl FlowLog {
     }
 }
 
+/// Finds the get from which an update's `put` got its `base` version.
+fn find_get(records: &[Record], put: HistoryIx, base: Version) -> HistoryIx {
+    let subject = |record: &Record| (record.client, record.namespace, record.key, record.location);
+    let put = put.0 as usize;
+    let get = records[..put].iter().rposition(|record| {
+        subject(record) == subject(&records[put])
+            && !record.writes()
+            && record.known_version() == Some(base)
+    });
+    HistoryIx(get.expect("every put follows a recorded get") as u32)
+}
+
 impl FlowChecker<'_> {
     /// `None` unless this part of the last attempt is a reason for `cause`.
     fn as_culprit(
@@ -142,6 +161,7 @@ impl FlowChecker<'_> {
             nth: *nth,
             keep_needed: None,
             was_removed: false,
+            base: None,
             change: None,
         };
         if cause == FlowFailure::Error {
@@ -159,6 +179,7 @@ impl FlowChecker<'_> {
             _ => return None,
         }
 
+        culprit.base = response.operation.base;
         culprit.was_removed = self.finds_removed(response, wanted);
         if let Wanted::Change(link, mut change) = wanted
             && !culprit.was_removed

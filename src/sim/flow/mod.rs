@@ -8,7 +8,7 @@ pub(crate) mod log;
 use std::sync::Arc;
 
 use edgelag_base::{FlowIx, LocationIx, RngStream, Time, Version};
-use edgelag_model::case::{Case, FlowStep, Item, TimeGrid};
+use edgelag_model::case::{Case, FlowSession, FlowStep, Item, TimeGrid};
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
@@ -20,6 +20,7 @@ use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
 use crate::request_record::ChangeNumber;
 use crate::requests::{Response, RowTtls};
+use crate::session::users::Users;
 use crate::trial::arrival::sub_cache;
 use crate::trial::streams::Purpose;
 
@@ -57,6 +58,8 @@ pub(crate) struct RunningFlow {
     pub(crate) entered_at: LocationIx,
     /// Its user, if the clients have sessions.
     pub(crate) user: Option<ClientId>,
+    /// The session and the client of each step so far. Empty without a `user`.
+    pub(crate) sessions: Vec<(FlowSession, ClientId)>,
     /// The client in a closed loop that continues when the flow ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The change to which its writes belong.
@@ -76,6 +79,32 @@ impl RunningFlow {
     /// The position of the current step.
     pub(crate) fn step(&self) -> usize {
         self.versions.len()
+    }
+
+    /// Returns the client that takes the current step, or `None` without a `user`.
+    pub(crate) fn client(&self) -> Option<ClientId> {
+        self.sessions.last().map(|&(_, client)| client)
+    }
+
+    /// Moves on to a later `step` at `location`. A session that starts there gets a new client.
+    pub(crate) fn enter_session(
+        &mut self,
+        step: &FlowStep,
+        location: LocationIx,
+        users: &mut Users,
+    ) {
+        let Some(user) = self.user else { return };
+
+        let session = step.session(self.entered_at, location);
+        let client = match self.sessions.iter().find(|(other, _)| *other == session) {
+            Some(&(_, client)) => client,
+            None => {
+                users
+                    .anonymous(step.population, user.home, self.began)
+                    .client
+            }
+        };
+        self.sessions.push((session, client));
     }
 }
 

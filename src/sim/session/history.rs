@@ -258,7 +258,8 @@ pub struct FailedFlow {
     /// For how many flows it stands; 1 unless the trial is sampled.
     pub weight: u64,
     /// The attempts at each step, up to the step that failed. No list is empty. If the client has
-    /// repeated an operation within an attempt, this is the last one.
+    /// repeated an operation within an attempt, this is the last one. An update appears as its
+    /// put, or as its get if that made the flow fail.
     pub attempts: Vec<Vec<Record>>,
     /// If it found too new a version: for how long the required one had been replaced.
     pub keep_needed: Option<Duration>,

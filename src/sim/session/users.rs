@@ -100,7 +100,7 @@ impl Users {
     }
 
     /// A new client without a session, for an operation or a flow that begins at `at`.
-    pub(super) fn anonymous(
+    pub(crate) fn anonymous(
         &mut self,
         population: PopulationIx,
         home: LocationIx,

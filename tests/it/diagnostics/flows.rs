@@ -80,6 +80,19 @@ fn requirements_without_effect() {
     messages.assert_eq(stored("diagnostics/flows/requirements_without_effect"));
 }
 
+#[test]
+fn steps_that_ask_for_the_impossible() {
+    errors_with(&[
+        visit("at = 'SIN', retries.backoff = '1s'"),
+        visit("at = ['FRA', 'SIN'], fallback = 'primary'"),
+        visit("session = 'tablet', by_version = true"),
+        visit("keys = 11"),
+    ])
+    .assert_eq(stored(
+        "diagnostics/flows/steps_that_ask_for_the_impossible",
+    ));
+}
+
 /// By hand: waits of 1, 2, 4, 8, 16, 20 and 20 s make 71 s. A flow with one read, and then 100 keys
 /// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client,
 /// it sends (1 + 10 × 41) × 31.

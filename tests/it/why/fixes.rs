@@ -268,7 +268,7 @@ fn backups_with_read_backs(at: &str) -> String {
         [client.editors]
         at = ['IAD', 'FRA', 'SIN']
         arrivals.poisson = '1.8/s'
-        steps = [{{ write = 'kv' }}, {{ read = 'kv', at = '{at}', after = '0.1s' }}]"};
+        steps = [{{ write = 'kv', session = 'user' }}, {{ read = 'kv', at = '{at}', session = 'user', after = '0.1s' }}]"};
     backups(&editors).replace("write = 0.03", "write = 0")
 }
 

@@ -93,7 +93,7 @@ fn job(cache: &str) -> String {
         [client.users]
         at = 'IAD'
         arrivals.poisson = '1/s'
-        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'FRA', after = '200ms' }}]
+        steps = [{{ write = 'db', session = 'user' }}, {{ read = 'db', at = 'FRA', session = 'user', after = '200ms' }}]
     "}
 }
 
@@ -113,6 +113,19 @@ fn a_job_waits_or_retries_for_the_lag_or_reads_at_the_primary() {
 
     assert!(fixes.value("read at the primary", "flow_time.p99") < 0.3);
     assert!(fixes.value("before the read", "flow_time.p99") > 2.0);
+}
+
+#[test]
+fn a_second_device_gets_no_fix_that_needs_to_know_about_the_write() {
+    let text = job("").replace(", session = 'user'", "");
+    for text in [text.replace("read = ", "update = "), text] {
+        let fixes = Fixes::with_options(&text, "--trials 4");
+        assert_eq!(fixes.value("no change", "flow_failures"), 1.0);
+        assert_eq!(fixes.value("read at the primary", "flow_failures"), 0.0);
+        for fix in ["before the read", "retries", "after a write", "token"] {
+            assert!(!fixes.mentions(fix), "{fix}");
+        }
+    }
 }
 
 /// The first read caches the old row for 30 s, and retries within that time only find it again. A

@@ -39,7 +39,12 @@ impl Key {
 
     fn step(self, operation: Part) -> Part {
         let name = self.name.map_or_else(nothing, |name| set("key", name));
-        all([operation, name, maybe(20, set("keys", one_of([2, 3])))])
+        all([
+            operation,
+            name,
+            maybe(80, set("session", "user")),
+            maybe(20, set("keys", one_of([2, 3]))),
+        ])
     }
 }
 

@@ -16,7 +16,7 @@ from .units import names
 from .workload import arrivals, chooser, waits
 
 CLIENT_KEYS = {"at", "namespace", "arrivals", "per_location", "steps"}
-STEP_KEYS = {"read", "write", "at", "after", "retries", "keep", "by_version"}
+STEP_KEYS = {"read", "write", "at", "session", "after", "retries", "keep", "by_version"}
 
 
 @dataclasses.dataclass(slots=True)

@@ -61,6 +61,7 @@ fn reason(context: &FlowContext) -> &'static str {
         FlowFailure::TooNew => "the old value is no longer kept",
         FlowFailure::TooOld if context.has_two_keys() => "one key is new, one is old",
         FlowFailure::TooOld => "a read goes back to the old value",
+        _ if context.is_overwrite() => "an update starts from the old value",
         FlowFailure::ReadYourWrites => "the user's write is not visible",
         FlowFailure::Error => "a step fails",
     }
@@ -341,6 +342,10 @@ fn ending(context: &FlowContext) -> String {
     };
     if context.facts.flow().was_removed {
         return ". The value that it needs was deleted, or has expired".to_owned();
+    }
+
+    if context.is_overwrite() {
+        return ". Writing it back erases the earlier change".to_owned();
     }
 
     let needed = match context.cause() {

@@ -37,7 +37,10 @@ const USERS: &str = r#"
     at = "edges"
     per_location = true
     arrivals.poisson = "6/s"
-    steps = [{ write = "kv" }, { read = "kv", at = "SIN", after = "1s" }]
+    steps = [
+        { write = "kv", session = "user" },
+        { read = "kv", session = "user", at = "SIN", after = "1s" },
+    ]
     sessions = { users = 5, route_change = 0.2 }
     "#;
 

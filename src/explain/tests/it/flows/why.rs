@@ -30,8 +30,10 @@ const SIGNUP: &str = r#"
     at = "IAD"
     arrivals.poisson = "1/s"
     [[client.signup.steps]]
+    session = "job"
     write = "db"
     [[client.signup.steps]]
+    session = "job"
     read = "db"
     at = "FRA"
     after = "200ms"

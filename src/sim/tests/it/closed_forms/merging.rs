@@ -140,8 +140,8 @@ fn additions_win_over_concurrent_removals() {
 #[test]
 #[ignore = "slow"]
 fn users_miss_their_writes_at_another_replica() {
-    let users = "arrivals.poisson = '4/s', sessions.users = 100, steps = [{ write = 'store' }, \
-                 { read = 'store', at = 'right', after.exponential.mean = '1s' }]";
+    let users = "arrivals.poisson = '4/s', sessions.users = 100, steps = [{ write = 'store', session = 'user' }, \
+                 { read = 'store', at = 'right', session = 'user', after.exponential.mean = '1s' }]";
     let text = two("counter", "{ read = 1 }", "{ read = 1 }")
         .clients("users", "left", users)
         .keys("count = 1_000_000")

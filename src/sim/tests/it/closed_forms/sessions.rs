@@ -25,7 +25,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
         ("exponential.mean = '10s'", 0.806_851_411_641_397_7),
     ] {
         let steps = format!(
-            "steps = [{{ write = 'store' }}, {{ read = 'store', at = 'edge', after.{after} }}]"
+            "steps = [{{ write = 'store', session = 'user' }}, {{ read = 'store', at = 'edge', session = 'user', after.{after} }}]"
         );
         let writers = format!("arrivals.poisson = '0.1/s', sessions.users = 1_000_000, {steps}");
         let text = edge_and_origin("201000s", "ttl = '60s'")

@@ -196,7 +196,9 @@ fn lags_beyond(millis: u32) -> f64 {
 
 /// 1,000 users in each trial write in IAD, and read in NRT.
 fn jobs(db: &str, write: &str, read: &str) -> Vec<Observations> {
-    let steps = format!("{{ write = 'db'{write} }}, {{ read = 'db', at = 'NRT', {read} }}");
+    let steps = format!(
+        "{{ write = 'db', session = 'user'{write} }}, {{ read = 'db', at = 'NRT', session = 'user', {read} }}"
+    );
     let tables = [
         lagging_store("db", MANY, "lag.exponential.mean = '1s'"),
         format!("{db}\n"),

@@ -3,5 +3,6 @@
 mod counts;
 mod formulas;
 mod properties;
+mod sessions;
 mod versions;
 mod warm_start;

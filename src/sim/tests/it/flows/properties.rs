@@ -112,7 +112,10 @@ fn times_to_read(sample: &Sample, keys: i32) -> Histogram {
 #[ignore = "slow"]
 fn parallel_reads_multiply_their_distribution_functions() {
     let mut with_random_times = 0;
-    let scenarios = Scenarios::simple().trials(1..=1).rates(1..=2);
+    let scenarios = Scenarios::simple()
+        .trials(1..=1)
+        .rates(1..=2)
+        .replace("namespace.kv.keys", fields("count = 30"));
 
     scenarios.check(30, |sample| {
         let keys = sample.pick(&[2, 3, 5]);

@@ -67,17 +67,31 @@ fn a_change_links_only_the_items_that_both_steps_write() {
     assert!(share(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
 }
 
+/// Every third poll of each key comes after its TTL, but only if each batch has every key.
 #[test]
-fn a_key_that_is_drawn_twice_does_not_replace_itself() {
-    let steps = "{ write = 'a', keys = 20 }, { read = 'a', keys = 20, requires = 'same' }";
-
-    assert!(
-        share(
-            FlowFailure::TooNew,
-            100,
-            &client("users", "every = '5s'", steps)
-        ) <= 0.0
-    );
+fn a_batch_has_distinct_keys() {
+    for (keys, skew) in [(2, 0.0), (20, 0.0), (20, 4.0)] {
+        let run = lab::run(&format!(
+            "duration = '90s'
+            trials = 2
+            warmup = '30s'
+            [namespace.kv]
+            keys = {{ count = {keys}, popularity.zipf = {skew} }}
+            replicas = ['IAD']
+            cache.edge.ttl = '2.5s'
+            {}",
+            client(
+                "poller",
+                "every = '1s'",
+                &format!("{{ read = 'kv', keys = {keys} }}")
+            )
+        ));
+        let hit_ratio = run.read("hit_ratio", "rate").value;
+        assert!(
+            (hit_ratio - 2.0 / 3.0).abs() < 1e-9,
+            "{keys} {skew}: {hit_ratio}"
+        );
+    }
 }
 
 /// FRA has no write for a minute, so every last read misses it.

@@ -321,7 +321,7 @@ fn jobs(policy: &str, read: &str) -> String {
              [client.jobs]
              at = 'a'
              arrivals.poisson = '20/s'
-             steps = [{{ write = 'kv' }}, {{ read = 'kv', at = 'b', {read} }}]"
+             steps = [{{ write = 'kv', session = 'user' }}, {{ read = 'kv', at = 'b', session = 'user', {read} }}]"
         ),
     )
 }
@@ -395,7 +395,7 @@ fn a_versioned_name_gets_a_cached_not_found() {
                      [client.upload]
                      at = 'a'
                      arrivals.poisson = '1/s'
-                     steps = [{{ write = 'kv' }}, {{ read = 'kv', at = 'b', by_version = true, \
+                     steps = [{{ write = 'kv', session = 'user' }}, {{ read = 'kv', at = 'b', session = 'user', by_version = true, \
                          retries = {{ retries = 3, backoff = '1s', jitter = false }} }}]"
                 ),
             );

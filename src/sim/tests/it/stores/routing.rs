@@ -156,7 +156,7 @@ fn read_backs(at: &str, lag: &str, after: &str, more: &str) -> String {
         [client.web]
         at = '{at}'
         arrivals.poisson = '20/s'
-        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'r', after = {after} }}]
+        steps = [{{ write = 'db', session = 'user' }}, {{ read = 'db', at = 'r', session = 'user', after = {after} }}]
         {more}
     "}
 }

@@ -1,0 +1,141 @@
+//! Checks which steps share a session, and when an update overwrites an earlier step.
+
+use edgelag_model::case::Stat;
+use edgelag_test_support::lab;
+
+use super::counts::{all_failed, begun};
+
+const TOKEN: &str = "namespace.kv.token.when_behind = 'primary'";
+const PIN: &str = "client.users.primary_after_write = '2s'";
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Failures {
+    RuledOut,
+    NoneSeen,
+    Sometimes,
+    Always,
+}
+
+/// Runs flows that start in FRA, where the replica lags by 10 s, as does the one in SIN.
+fn failures(steps: &str, settings: &str) -> Failures {
+    let text = format!(
+        "duration = '30s'
+        namespace.kv.keys = 10_000_000
+        namespace.kv.replicas = ['IAD', 'FRA', 'SIN']
+        namespace.kv.replication.primary-backup = {{ primary = 'IAD', lag = '10s' }}
+        client.users.at = 'FRA'
+        client.users.arrivals.poisson = '2/s'
+        client.users.steps = [{steps}]
+        {settings}"
+    );
+    let trial = lab::trial(&text);
+    let case = &lab::load(&text).cases[0];
+
+    match (
+        all_failed(&trial),
+        case.rules_out_failures(&case.flows[0], Stat::Rate),
+    ) {
+        (0, true) => Failures::RuledOut,
+        (0, false) => Failures::NoneSeen,
+        (failed, true) => panic!("{failed} flows failed although that is ruled out: {text}"),
+        (failed, false) if failed < begun(&trial) => Failures::Sometimes,
+        (_, false) => Failures::Always,
+    }
+}
+
+#[test]
+fn tokens_and_pins_stay_within_a_session() {
+    let cases = [
+        ("", "", Failures::RuledOut),
+        ("", ", at = 'FRA'", Failures::RuledOut),
+        ("", ", at = 'SIN'", Failures::Always),
+        ("", ", at = ['FRA', 'SIN']", Failures::Sometimes),
+        ("", ", session = 'tablet'", Failures::Always),
+        (
+            ", session = 'phone'",
+            ", session = 'tablet'",
+            Failures::Always,
+        ),
+        (
+            ", session = 'job'",
+            ", session = 'job', at = 'SIN'",
+            Failures::RuledOut,
+        ),
+    ];
+    for (first, second, expected) in cases {
+        for kind in ["read", "update"] {
+            let steps = format!("{{ write = 'kv'{first} }}, {{ {kind} = 'kv'{second} }}");
+            for protection in [TOKEN, PIN] {
+                assert_eq!(
+                    failures(&steps, protection),
+                    expected,
+                    "{steps} {protection}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_session_can_start_at_a_later_step() {
+    let steps = "{ read = 'kv' }, { write = 'kv', at = 'SIN' }, { read = 'kv', at = 'SIN' }";
+    for protection in [TOKEN, PIN] {
+        assert_eq!(failures(steps, protection), Failures::RuledOut);
+        assert_eq!(
+            failures(&format!("{steps}, {{ read = 'kv' }}"), protection),
+            Failures::Always
+        );
+    }
+}
+
+#[test]
+fn a_pin_protects_only_the_reads_within_it() {
+    for (after, access, expected) in [
+        ("'1.9s'", "0s", Failures::RuledOut),
+        ("'2s'", "0s", Failures::Always),
+        ("'1.9s'", "0.2s", Failures::Always),
+        ("{ exponential.mean = '10ms' }", "0s", Failures::NoneSeen),
+    ] {
+        let steps = format!("{{ write = 'kv' }}, {{ read = 'kv', after = {after} }}");
+        let settings = format!("{PIN}\nclient.users.access = '{access}'");
+        assert_eq!(failures(&steps, &settings), expected, "{after} {access}");
+    }
+}
+
+#[test]
+fn an_update_fails_the_flow_if_it_overwrites_an_earlier_step() {
+    for (second, updates, expected) in [
+        ("after = '1s'", "'read-then-write'", Failures::Always),
+        (
+            "retries.backoff = '3s'",
+            "'read-then-write'",
+            Failures::Always,
+        ),
+        ("after = '11s'", "'read-then-write'", Failures::NoneSeen),
+        (
+            "requires = 'nothing'",
+            "'read-then-write'",
+            Failures::RuledOut,
+        ),
+        ("after = '1s'", "'at-owner'", Failures::RuledOut),
+        (
+            "after = '1s'",
+            "{ compare-and-set = { backoff = '4s', jitter = false } }",
+            Failures::NoneSeen,
+        ),
+    ] {
+        let steps = format!("{{ update = 'kv' }}, {{ update = 'kv', at = 'SIN', {second} }}");
+        let settings = format!("namespace.kv.updates = {updates}");
+        assert_eq!(failures(&steps, &settings), expected, "{second} {updates}");
+    }
+}
+
+/// The put needs a round trip to IAD, so it often times out, but is stored anyway.
+#[test]
+fn a_retry_does_not_hide_an_overwrite() {
+    let steps = "{ read = 'kv' }, { update = 'kv', at = 'IAD' }, { update = 'kv' }";
+    let settings = "client.users.timeout = '300ms'
+        client.users.retries = { retries = 9, backoff = '11s', jitter = false }
+        network.jitter.exponential.mean = '100ms'";
+    assert_eq!(failures(steps, settings), Failures::Always);
+}
