@@ -316,6 +316,7 @@ impl DelayEstimator<'_> {
                 keys: _,
                 key: _,
                 key_name: _,
+                item_draw: _,
                 named_session: _,
                 requirement: _,
             } = step;

@@ -23,6 +23,7 @@ edgelag_base::named! {
         Trace = "trace",
         ClosedLoop = "arrivals.closed",
         SeveralKeys = "steps",
+        IndependentKeys = "steps",
         ShuffledItems = "keys.shuffled",
         LatestKeys = "keys.popularity",
         StickyRoutes = "sessions.sticky",
@@ -89,7 +90,7 @@ impl Dependence {
             D::Steps | D::HedgedReads | D::MeasuredHedges | D::AccessDelay | D::ReadRepair => {
                 &[HotReads]
             }
-            D::LogPositions | D::Tags => &[Keys, QuietTime],
+            D::LogPositions | D::Tags | D::IndependentKeys => &[Keys, QuietTime],
             D::AbsentValues => &[Time, QuietTime],
             D::Sessions | D::WritesOnMiss => &[HotReads, Time],
             D::UnevenArrivals
@@ -120,6 +121,11 @@ impl Dependence {
                 "requests several keys at once, and waits for the slowest",
                 "request one key at a time, at a proportionally higher rate; hits and stale reads \
                  stay the same, but latencies are per key",
+            ),
+            Dependence::IndependentKeys => (
+                "has steps in namespaces of different sizes",
+                "start with the largest namespace and only read a small one, or give each \
+                 namespace its own client; latencies are then per step",
             ),
             Dependence::ShuffledItems => (
                 "shuffles keys that belong together in flows or partitions",

@@ -12,7 +12,7 @@ use crate::conflicts::Retries;
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
 
-/// Steps that a user takes one after the other, all about the same *item*: a page, an account, a
+/// Steps that a user takes one after the other, usually about the same *item*: a page, an account, a
 /// row. A flow whose steps write several keys of its item is a *change*.
 #[derive(Clone, Debug)]
 pub struct Flow {
@@ -54,6 +54,9 @@ pub struct FlowStep {
     pub after: Option<Dist<Duration>>,
     /// The number of items whose keys it requests at once: that of the flow, and others.
     pub keys: u16,
+    /// Which of the flow's independently drawn items it uses, counting from 0. Steps share an item
+    /// if their namespaces have equally many, so a user's key says nothing about one of 20 flags.
+    pub item_draw: usize,
     /// Which key of an item it uses.
     pub key: ItemKey,
     /// The name of that key in the scenario, if it has one.
@@ -290,6 +293,12 @@ impl Case {
     pub fn step_of(&self, population: &Population) -> Option<&FlowStep> {
         let StepRef { flow, index } = population.step?;
         Some(&self.flows[flow].steps[index])
+    }
+
+    /// Returns true if a population takes a step whose key is independent of the first step's.
+    pub fn draws_own_item(&self, population: &Population) -> bool {
+        self.step_of(population)
+            .is_some_and(|step| step.item_draw > 0)
     }
 
     /// The population whose arrivals lead to the operations of this one: that of the first step of

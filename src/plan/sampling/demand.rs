@@ -297,8 +297,10 @@ fn groups_of_namespaces(case: &Case) -> Vec<usize> {
             link(position, changes.source.index());
         }
     }
-    for pair in case.flows.iter().flat_map(|flow| flow.steps.windows(2)) {
-        link(pair[0].namespace.index(), pair[1].namespace.index());
+    for flow in &case.flows {
+        for step in flow.steps.iter().filter(|step| step.item_draw == 0) {
+            link(flow.steps[0].namespace.index(), step.namespace.index());
+        }
     }
 
     let mut groups = vec![None; linked.len()];

@@ -85,7 +85,9 @@ fn oversample_rare_flows(case: &Case, sample: &mut Sample) {
             .streams
             .iter()
             .all(|stream| stream.process.is_poisson());
-        if is_rare && is_poisson && !is_thinned && sampled_fraction < 1.0 {
+        // Extra flows would be counted in full at an independently drawn key.
+        let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
+        if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
             let flows = rate * case.duration.as_secs_f64();
             sample.operations += plain_operations * (flows / drawn).min(1.0);
             sample.rare_flows.push(index);

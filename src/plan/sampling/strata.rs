@@ -94,7 +94,7 @@ impl Allocation {
             let item_count = demands.groups[items].item_count;
             widest[items] = widest[items].min(widest_stratum(capacities, index, item_count));
 
-            if case.namespaces[index].purges_by_tag() {
+            if case.needs_every_key(index) {
                 widest[items] = 1;
             }
 

@@ -294,7 +294,7 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks that the namespaces of each flow hold the same items, and can tell their versions apart.
+/// Checks that each step fits its namespace, and the earlier step that it depends on.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     // A wrong number of keys concerns all steps in its namespace, but is one error.
     let mut miscounted = BTreeSet::new();
@@ -308,13 +308,15 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
             errors.extend(session_error(case, flow, step, written.get_ref()));
             errors.extend(batch_error(case, step, written.get_ref()));
 
-            let first = &flow.steps[0];
-            let origins = [first.key.origin, step.key.origin];
+            let earlier = step
+                .requirement
+                .map_or(step, |required| &flow.steps[required.step]);
+            let origins = [earlier.key.origin, step.key.origin];
             if origins.iter().any(|origin| miscounted.contains(origin)) {
                 continue;
             }
             if let Some(error) = incomplete_item_error(case, step, written.span())
-                .or_else(|| different_items_error(case, first, step, written.span()))
+                .or_else(|| different_items_error(case, earlier, step, written.span()))
             {
                 errors.push(error);
                 miscounted.insert(step.key.origin);
@@ -433,15 +435,15 @@ fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Opt
     ))
 }
 
-/// The error if the namespace of a step has another number of items than that of the first step.
+/// Rejects a step that must match an `earlier` one, if their keys can't be paired one to one.
 fn different_items_error(
     case: &Case,
-    first: &FlowStep,
+    earlier: &FlowStep,
     step: &FlowStep,
     span: SourceRange,
 ) -> Option<Diagnostic> {
     let items_of = |step: &FlowStep| item_count(case, step);
-    if items_of(first) == items_of(step) {
+    if items_of(earlier) == items_of(step) {
         return None;
     }
 
@@ -455,15 +457,18 @@ fn different_items_error(
             key_names(case, step)
         ),
     };
-    let needed = items_of(first) * usize::from(step.key.of);
+    let needed = items_of(earlier) * usize::from(step.key.of);
     Some(Diagnostic::new_with_help(
         format!(
-            "the steps of a flow need the same number of keys, but {} and {}",
-            describe(first),
+            "keys that change together must be equally many, but {} and {}",
+            describe(earlier),
             describe(step)
         ),
         span,
-        format!("set keys.count = {needed} in `{}`", name_of(step)),
+        format!(
+            "set keys.count = {needed} in `{}`, or add requires = \"nothing\"",
+            name_of(step)
+        ),
     ))
 }
 

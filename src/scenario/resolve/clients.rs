@@ -317,7 +317,7 @@ pub(super) fn set_keys_of_steps(
     };
 
     let popularity = namespaces[first.namespace].catalog.popularity();
-    for step in &flow.steps[1..] {
+    for step in flow.steps[1..].iter().filter(|step| step.item_draw == 0) {
         let usual = namespaces[step.namespace].catalog.popularity();
         // With another number of keys for each item, the namespace gives the better estimate.
         if usual.count() != popularity.count() {

@@ -3,8 +3,12 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use indexmap::IndexSet;
+
 use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx, Spanned};
-use edgelag_model::case::{Flow, FlowStep, ItemKey, Population, Requirement, StepRef, Stream};
+use edgelag_model::case::{
+    Flow, FlowStep, ItemKey, Namespace, Population, Requirement, StepRef, Stream,
+};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
@@ -177,12 +181,22 @@ impl FlowResolver<'_, '_> {
             named_session: spec.session.value().and_then(first_with),
             after: spec.after.value().cloned(),
             keys: spec.keys.value().copied().unwrap_or(1),
+            item_draw: 0,
             key,
             key_name: spec.key.value().cloned(),
             retries: spec.retries.value().copied(),
             fallback: spec.fallback.value().copied(),
             requirement: None,
         })
+    }
+}
+
+/// Sets each step's [`FlowStep::item_draw`], once the sizes of the namespaces are known.
+pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
+    let mut sizes = IndexSet::new();
+    for step in &mut flow.steps {
+        let items = namespaces[step.namespace].catalog.count() / usize::from(step.key.of);
+        (step.item_draw, _) = sizes.insert_full(items);
     }
 }
 

@@ -316,7 +316,7 @@ impl<'f> CaseDraft<'f> {
         let ClientDrafts {
             mut populations,
             specs,
-            flows,
+            mut flows,
         } = self.clients;
         set_client_keys(file, &namespaces, &mut populations, &mut errors);
         if errors.is_empty() {
@@ -324,7 +324,8 @@ impl<'f> CaseDraft<'f> {
         }
         Diagnostics::check(errors)?;
 
-        for flow in &flows {
+        for flow in &mut flows {
+            flows::assign_item_draws(flow, &namespaces);
             set_keys_of_steps(flow, &namespaces, &mut populations);
         }
         estimate_misses(&namespaces, &mut populations);

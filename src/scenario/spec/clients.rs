@@ -64,8 +64,9 @@ pub(crate) struct ClientSpec {
     /// Mix of the operations in `arrivals`, by weight; only reads by default.
     #[schemars(extend("x-whole" = true, "x-replaces" = ["reads", "writes", "updates", "deletes"]))]
     pub(crate) mix: Option<Spanned<Mix>>,
-    /// A flow: each arrival runs these steps in order, on the same key. Replaces `namespace` and
-    /// `mix`. Without `sessions`, each flow has a new user.
+    /// A flow: each arrival runs these steps in order, on the same key. A namespace of
+    /// another size gets its own random key. Replaces `namespace` and `mix`.
+    /// Without `sessions`, each flow has a new user.
     #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "namespace", "mix", "trace", "flash"]))]
     pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
     /// How these clients choose keys. By default they use the popularity that the namespace sets.

@@ -8,7 +8,7 @@ use rand::RngExt;
 
 use edgelag_base::{Duration, Failure, FlowIx, Version};
 use edgelag_model::cache::VersionName;
-use edgelag_model::case::{Flow, FlowFailure, FlowStep, Item};
+use edgelag_model::case::{Flow, FlowFailure, FlowStep, Item, ItemKey};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
@@ -42,7 +42,9 @@ impl<'a> ClientHandler<'_, 'a> {
     #[inline]
     pub(super) fn flow_of(&self, next: &NextArrival) -> Option<FlowIx> {
         let case = self.context.trial.case;
-        Some(case.populations[next.population].step?.flow)
+        let step = case.populations[next.population].step?;
+        // A later step only arrives by itself as the background traffic of a sample.
+        (step.index == 0).then_some(step.flow)
     }
 
     /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
@@ -111,7 +113,9 @@ impl<'a> ClientHandler<'_, 'a> {
             arrival: Arrival {
                 at: running.attempt.at,
                 rng_stream: stream_of_key(running.attempt.rng_stream, nth),
-                key: step.key.of_item(running.items[usize::from(nth)]),
+                key: step
+                    .key
+                    .of_item(running.items[step.item_draw][usize::from(nth)]),
                 // The request reaches one cache of its location.
                 sub_cache: request.sub_cache,
                 kind: request.kind,
@@ -429,20 +433,46 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// Returns the item that a flow arrives with, followed by distinct others for its largest batch.
-fn draw_items(trial: &Trial, flow: &Flow, next: &NextArrival) -> Vec<Item> {
+/// Draws [`RunningFlow::items`] for the flow that an arrival starts.
+fn draw_items(trial: &Trial, flow: &Flow, next: &NextArrival) -> Vec<Vec<Item>> {
+    let mut batches = Vec::new();
+    for step in &flow.steps {
+        if step.item_draw < batches.len() {
+            continue;
+        }
+
+        let sampler = OperationSampler::new(trial, step.population, next.location);
+        let mut first = next.arrival;
+        if step.item_draw > 0 {
+            let rng_stream = first
+                .rng_stream
+                .named("item")
+                .substream(step.item_draw as u64);
+            first = sampler.draw(first.at, rng_stream);
+        }
+
+        let sharing = flow
+            .steps
+            .iter()
+            .filter(|other| other.item_draw == step.item_draw);
+        let size = sharing.map(|other| other.keys).fold(1, u16::max);
+        batches.push(draw_batch(&sampler, step.key, &first, size));
+    }
+    batches
+}
+
+/// Returns `size` distinct items, starting with the one that `first` uses.
+fn draw_batch(sampler: &OperationSampler, key: ItemKey, first: &Arrival, size: u16) -> Vec<Item> {
     /// With extreme skew, the unused items might never come up. The first of them is then taken.
     const MAX_DRAWS: usize = 64;
 
-    let key = flow.steps[0].key;
-    let sampler = OperationSampler::new(trial, next.population, next.location);
-    let mut items = vec![key.item_of(next.arrival.key)];
-    for nth in 1..flow.most_keys() {
-        let first_stream = stream_of_key(next.arrival.rng_stream, nth);
+    let mut items = vec![key.item_of(first.key)];
+    for nth in 1..size {
+        let first_stream = stream_of_key(first.rng_stream, nth);
         let unused =
             std::iter::successors(Some(first_stream), |stream| Some(stream.named("redraw")))
                 .take(MAX_DRAWS)
-                .map(|stream| key.item_of(sampler.draw(next.arrival.at, stream).key))
+                .map(|stream| key.item_of(sampler.draw(first.at, stream).key))
                 .chain((0..=nth.into()).map(Item))
                 .find(|item| !items.contains(item));
         items.extend(unused);

@@ -181,7 +181,10 @@ fn streams_by_key(trial: &Trial, population: PopulationIx) -> Vec<(KeyId, Vec<St
         for is_regular in [true, false] {
             let streams = reading_streams(clients, |stream| {
                 let is_wanted = stream.key().is_none() && stream.is_regular() == is_regular;
-                is_wanted.then(|| hot.share.at(stream.location))
+                is_wanted.then(|| {
+                    hot.share.at(stream.location)
+                        * arriving_fraction(trial, clients, stream.location)
+                })
             });
             all.push((hot.key, streams));
         }
@@ -191,6 +194,18 @@ fn streams_by_key(trial: &Trial, population: PopulationIx) -> Vec<(KeyId, Vec<St
         all.push((key, reading_streams(clients, of_crowd)));
     }
     all
+}
+
+/// Returns the fraction of a population's reads that must be drawn here. For a later step of a
+/// flow, that excludes the reads that the sampled flows send themselves.
+fn arriving_fraction(trial: &Trial, clients: &Population, location: LocationIx) -> f64 {
+    match clients.step {
+        Some(step) if step.index > 0 => {
+            let first = &trial.case.flows[step.flow].steps[0];
+            (1.0 - trial.sampled_keys[first.population].fraction_at(first.kind, location)).max(0.0)
+        }
+        _ => 1.0,
+    }
 }
 
 /// The Poisson streams of a population for which `share_of_key` gives the share of a key among

@@ -49,7 +49,7 @@ impl FlowChecker<'_> {
         }
 
         let link = Link {
-            item: running.items[nth],
+            item: running.items[step.item_draw][nth],
             key: step.key,
             other: steps[earlier].key,
         };

@@ -64,8 +64,8 @@ pub(crate) struct RunningFlow {
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The change to which its writes belong.
     pub(crate) change: ChangeNumber,
-    /// Its own item, then those that steps with several keys request with it.
-    pub(crate) items: Vec<Item>,
+    /// For each [`FlowStep::item_draw`], the drawn item followed by the rest of its largest batch.
+    pub(crate) items: Vec<Vec<Item>>,
     /// For each step that has succeeded, the versions that it wrote or saw, in the order of
     /// `items`.
     pub(crate) versions: Vec<Vec<Version>>,

@@ -122,7 +122,10 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
         }
     };
 
-    !use_same_key(a, b) && a.keys == b.keys && ttl_of(a).is_some() && ttl_of(a) == ttl_of(b)
+    !use_same_key(a, b)
+        && (a.item_draw, a.keys) == (b.item_draw, b.keys)
+        && ttl_of(a).is_some()
+        && ttl_of(a) == ttl_of(b)
 }
 
 /// Whether all clients at the location of a cache that read the key of either step read both.

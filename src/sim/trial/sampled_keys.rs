@@ -89,6 +89,13 @@ impl SampledKeys {
         shared: &mut BTreeMap<NamespaceIx, Candidates>,
     ) -> SampledKeys {
         let mut sampled = SampledKeys::default();
+        if case.draws_own_item(clients) {
+            // All background reads go through `HotReads`, since the step has no arrivals.
+            let mut all = Candidates::new(sample.keys(clients.namespace), keys.of(OpKind::Read));
+            (sampled.hot, _) = all.split(&|_| true);
+            return sampled;
+        }
+
         let drawing = clients
             .streams
             .iter()
@@ -129,6 +136,12 @@ impl SampledKeys {
         };
         (sampled.hot, sampled.reads) = split(OpKind::Read, &is_hot);
         sampled
+    }
+
+    /// Returns the fraction of a location's operations of this kind that use a sampled key.
+    pub(crate) fn fraction_at(&self, kind: OpKind, location: LocationIx) -> f64 {
+        let hot: f64 = self.hot.iter().map(|hot| hot.share.at(location)).sum();
+        self.of(kind).share_at(location) + if kind == OpKind::Read { hot } else { 0.0 }
     }
 
     /// The choice for operations of this kind.

@@ -26,8 +26,8 @@ const SAFE_SHARE: f64 = 0.5;
 /// by at most half of one. With this many TTLs between writes, that is 1%.
 const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
 
-/// With purges by tag, a sample keeps all keys and only thins their reads. More keys cost too much.
-const MAX_TAGGED_KEYS: usize = 10_000;
+/// The largest namespace for which [`Case::needs_every_key`] is affordable.
+const MAX_UNSAMPLED_KEYS: usize = 10_000;
 
 /// Why a sample cannot leave out some operations of a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -137,7 +137,9 @@ impl Case {
 
         for dependence in Needs::for_population(clients).against(omission) {
             let is_harmless = match dependence {
-                Dependence::Steps => self.has_passive_steps(clients),
+                Dependence::Steps => {
+                    self.has_passive_steps(clients) || self.draws_own_item(clients)
+                }
                 Dependence::UnevenArrivals => self.writes_seldom(clients),
                 _ => false,
             };
@@ -151,7 +153,75 @@ impl Case {
         if has_several_keys && Dependence::SeveralKeys.rules_out(omission) {
             return Some(obstacle(Dependence::SeveralKeys));
         }
+        if Dependence::IndependentKeys.rules_out(omission)
+            && let Some(step) = clients.step
+            && self.draws_own_item(clients)
+            && !self.can_run_in_background(step, omission)
+        {
+            return Some(obstacle(Dependence::IndependentKeys));
+        }
         None
+    }
+
+    /// Returns true if a sample must keep all keys of a namespace, and can only thin their reads.
+    pub fn needs_every_key(&self, index: NamespaceIx) -> bool {
+        self.namespaces[index].purges_by_tag()
+            || self
+                .clients(index)
+                .any(|clients| self.draws_own_item(clients))
+    }
+
+    /// Returns true if plain Poisson reads can stand in for this step of the unsampled flows.
+    ///
+    /// If a page reads its user's key and then one of 20 flags, a sample of 1% of the users would
+    /// leave the flags cold. So the other 99% of the flag reads arrive as background traffic.
+    fn can_run_in_background(&self, step: StepRef, omission: Omission) -> bool {
+        let flow = &self.flows[step.flow];
+        let (earlier, step) = (&flow.steps[..step.index], &flow.steps[step.index]);
+        let namespace = &self.namespaces[step.namespace];
+        if omission == Omission::QuietTime {
+            // A flow's weight doesn't make up for oversampled writes to another item.
+            return flow.writing_steps().next().is_none()
+                && namespace.tiers().all(|tier| tier.purge.is_none());
+        }
+
+        let clients = &self.populations[step.population];
+        let always_continues = |earlier: &FlowStep| {
+            let namespace = &self.namespaces[earlier.namespace];
+            let is_safe_read = earlier.kind == OpKind::Read
+                && !namespace.has_faults
+                && !clients.can_time_out()
+                && namespace
+                    .quota
+                    .is_none_or(|quota| quota.reads.or(quota.requests).is_none());
+            earlier.requirement.is_none() && (is_safe_read || !namespace.may_fail)
+        };
+        let is_single_read = step.kind == OpKind::Read
+            && step.key.of == 1
+            && step.retries.is_none()
+            && step.fallback.is_none()
+            && flow
+                .steps
+                .iter()
+                .filter(|other| other.item_draw == step.item_draw)
+                .count()
+                == 1;
+        let follows_arrivals = step.at.is_empty()
+            && clients
+                .streams
+                .iter()
+                .all(|stream| stream.process.is_poisson())
+            && (!self.has_incidents()
+                || earlier
+                    .iter()
+                    .chain([step])
+                    .all(|step| step.after.is_none()));
+
+        is_single_read
+            && follows_arrivals
+            && earlier.iter().all(always_continues)
+            && namespace.catalog.count() <= MAX_UNSAMPLED_KEYS
+            && self.may_thin_reads_of(clients)
     }
 
     /// Whether the clients take a step of a flow that changes nothing after a hit: all later steps
@@ -240,7 +310,7 @@ impl Case {
             }
             Dependence::LogToken => namespace.policy.initial_leader().is_some(),
             Dependence::Tags => {
-                omission == Omission::QuietTime || namespace.catalog.count() > MAX_TAGGED_KEYS
+                omission == Omission::QuietTime || namespace.catalog.count() > MAX_UNSAMPLED_KEYS
             }
             Dependence::RetryBudget => namespace.may_fail,
             // The simulation makes up for absent reads in the log if it knows their rate.
@@ -266,6 +336,7 @@ impl Case {
             Dependence::Trace
             | Dependence::ClosedLoop
             | Dependence::SeveralKeys
+            | Dependence::IndependentKeys
             | Dependence::LatestKeys
             | Dependence::StickyRoutes
             | Dependence::PrimaryAfterWrite

@@ -4,5 +4,6 @@ mod counts;
 mod formulas;
 mod properties;
 mod sessions;
+mod sizes;
 mod versions;
 mod warm_start;

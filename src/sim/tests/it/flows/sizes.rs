@@ -1,0 +1,51 @@
+//! Checks flows whose namespaces differ in size.
+
+use edgelag_test_support::lab::{self, Finding, agrees};
+use edgelag_test_support::sample_comparison::Comparison;
+
+/// Only `flags` has a cache, and it comes first, so the lab reports that namespace.
+fn pages(flags: u32, steps: &str) -> String {
+    format!(
+        "trials = 20
+        duration = '20s'
+        network.rtt.constant = '0s'
+        namespace.flags = {{ keys = {flags}, replicas = ['IAD'], cache.edge.ttl = '1s' }}
+        namespace.users = {{ keys = 10_000, replicas = ['IAD'] }}
+        client.pages = {{ at = 'FRA', arrivals.poisson = '1000/s', steps = [{steps}] }}"
+    )
+}
+
+/// A key that is read at rate λ has the hit ratio λT / (1 + λT).
+#[test]
+fn a_smaller_namespace_draws_its_own_keys() {
+    for steps in [
+        "{ read = 'users' }, { read = 'flags' }",
+        "{ read = 'flags' }, { read = 'users' }",
+    ] {
+        let run = lab::run(&pages(250, steps));
+        agrees(steps, run.read("hit_ratio", "rate"), 0.8);
+    }
+}
+
+#[test]
+fn unsampled_flows_still_warm_the_smaller_namespace() {
+    let text = pages(20, "{ read = 'users' }, { read = 'flags' }");
+    let runs = Comparison::run(&text, 8_000);
+    runs.assert_alike("misses", 0.0, Finding::origin_fraction);
+    runs.assert_alike("reads", 0.0, |run| {
+        run.ratio(|tally| (lab::reads(tally) as f64, 1))
+    });
+}
+
+#[test]
+fn a_sample_rejects_steps_that_background_reads_cannot_replace() {
+    for steps in [
+        "{ read = 'users' }, { write = 'flags' }",
+        "{ read = 'users' }, { read = 'flags' }, { read = 'flags' }",
+        "{ write = 'users' }, { read = 'users' }, { read = 'flags' }",
+    ] {
+        let text = format!("sample = 8_000\n{}", pages(20, steps));
+        let error = lab::try_load(&text, "").unwrap_err();
+        assert!(error.contains("different sizes"), "{error}");
+    }
+}
