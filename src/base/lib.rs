@@ -34,7 +34,8 @@ pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
 pub use problem::Problem;
 pub use quantity::{
-    Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, RateLimit, format_memory,
+    Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, RateLimit, RateOrSchedule,
+    format_memory,
 };
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;

@@ -12,7 +12,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
 use super::math::normalize_zero;
-use super::{Bandwidth, Bytes, Duration, Multiplier, Probability, Problem, Rate, RateLimit};
+use super::{
+    Bandwidth, Bytes, Duration, Multiplier, Probability, Problem, Rate, RateLimit, RateOrSchedule,
+};
 
 /// A quantity that is written as text with a unit.
 trait Parse: Sized {
@@ -131,6 +133,31 @@ impl Parse for Rate {
 
     fn parse(text: &str) -> Result<Rate, Problem> {
         Ok(RateLimit::parse(text)?.rate)
+    }
+}
+
+impl Parse for RateOrSchedule {
+    const EXPECTED: &str = "a rate, such as \"400/s\", or a schedule, such as \"every 30s\"";
+    const USUAL_UNIT: &str = Rate::USUAL_UNIT;
+    const PATTERN: &str = r"^\s*every\s";
+
+    fn parse(text: &str) -> Result<RateOrSchedule, Problem> {
+        let Some(interval) = text.trim_start().strip_prefix("every ") else {
+            return Rate::parse(text).map(RateOrSchedule::Rate);
+        };
+        match Duration::parse(interval) {
+            Ok(interval) if interval > Duration::ZERO => Ok(RateOrSchedule::Every(interval)),
+            _ => Err(Problem::new("a schedule needs an interval above zero")
+                .help("write it with a unit: \"every 30s\"")),
+        }
+    }
+
+    fn schema() -> Schema {
+        json_schema!({
+            "type": "string",
+            "description": Self::EXPECTED,
+            "pattern": format!("{}|{}", Rate::PATTERN, Self::PATTERN),
+        })
     }
 }
 
@@ -393,6 +420,7 @@ macro_rules! impl_deserialize_and_schema {
 
 impl_deserialize_and_schema!(Duration);
 impl_deserialize_and_schema!(Rate);
+impl_deserialize_and_schema!(RateOrSchedule);
 impl_deserialize_and_schema!(RateLimit, written as Rate);
 impl_deserialize_and_schema!(Probability);
 impl_deserialize_and_schema!(Bytes);

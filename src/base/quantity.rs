@@ -47,6 +47,15 @@ impl Rate {
     }
 }
 
+/// How often clients read or write.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum RateOrSchedule {
+    /// At random times, with this total rate.
+    Rate(Rate),
+    /// Each key at each location once per interval, which is longer than zero.
+    Every(Duration),
+}
+
 /// A number of requests that are allowed per period. Unlike with a [`Rate`], the period matters:
 /// `60/min` allows a burst of 60, and `1/s` a burst of 1.
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -156,6 +156,8 @@ pub struct WarmStart {
     pub since: Time,
     /// Requests for the key at this cache, per second.
     pub request_rate: f64,
+    /// The interval between those requests, if they follow a schedule.
+    pub poll_interval: Option<Duration>,
     /// Draws the remaining TTL.
     pub rng_stream: RngStream,
 }

@@ -191,8 +191,16 @@ impl Rules {
         }
 
         let lifetime = (self.mean_ttl(version) - self.refresh_ahead).as_secs_f64();
-        let cycle = lifetime + 1.0 / start.request_rate;
         let uniform = (start.rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
+        if let Some(interval) = start.poll_interval {
+            // At its first poll, a key's entry is a whole number of intervals old.
+            let polls_per_cycle = (lifetime / interval.as_secs_f64()).floor() + 1.0;
+            let age = interval * (uniform * polls_per_cycle) as u32;
+            let expires = (now + self.mean_ttl(version)).earlier_by(age);
+            return (now < start.since + interval).then_some(expires);
+        }
+
+        let cycle = lifetime + 1.0 / start.request_rate;
         let remaining = uniform * cycle;
 
         let renewed = start.since + Duration::from_nanos_f64(remaining * 1e9);

@@ -703,7 +703,9 @@ impl Needs {
                 needs.disturb(Bursts, "bursts of traffic");
             }
             ArrivalProcess::Closed { .. } => needs.disturb(Feedback, "closed loops"),
-            ArrivalProcess::Every(_) => needs.disturb(Irregularity, "periodic requests"),
+            ArrivalProcess::Every(_) | ArrivalProcess::Scheduled { .. } => {
+                needs.disturb(Irregularity, "periodic requests");
+            }
             ArrivalProcess::Daily { .. } | ArrivalProcess::Peak { .. } => {
                 needs.disturb(Disturbance::Variation, "changing traffic");
             }
@@ -716,7 +718,9 @@ impl Needs {
             }
             // A flash crowd is an incident, so a sample has the whole of it.
             ArrivalProcess::Pulses { .. } if crowd.is_some() => {}
-            ArrivalProcess::Every(_) | ArrivalProcess::Pulses { .. } => {
+            ArrivalProcess::Every(_)
+            | ArrivalProcess::Scheduled { .. }
+            | ArrivalProcess::Pulses { .. } => {
                 needs.depend_on(Dependence::UnevenArrivals);
             }
             // A sample has several windows of a day, and the whole of a peak.

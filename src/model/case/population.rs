@@ -7,7 +7,7 @@ use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx, Time}
 
 use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::conflicts::Retries;
-use crate::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity};
+use crate::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity, PopularitySpec};
 
 /// Clients with the same behavior.
 #[derive(Clone, Debug)]
@@ -125,6 +125,21 @@ pub struct PopulationKeys {
     /// Assigns keys to each location, if operations mostly use the keys of their own location.
     /// `popularity` then only approximates the distribution over all keys.
     pub home: Option<HomeKeys>,
+}
+
+impl PopulationKeys {
+    /// Makes `count` keys equally popular.
+    ///
+    /// # Panics
+    /// Panics if no namespace could have that many keys.
+    pub fn uniform(count: u32) -> PopulationKeys {
+        let popularity = PopularitySpec::Uniform.for_key_count(count);
+        PopulationKeys {
+            popularity: popularity.expect("any number of keys can be equally popular"),
+            order: None,
+            home: None,
+        }
+    }
 }
 
 /// The arrivals of a population at one location: its usual ones, or those that a flash crowd or a

@@ -62,6 +62,13 @@ pub enum ArrivalProcess {
     Steady(f64),
     /// Periodic with this interval and a random phase.
     Every(Duration),
+    /// Each key once per interval, with its own random phase.
+    Scheduled {
+        /// Longer than zero.
+        interval: Duration,
+        /// The size of the namespace.
+        keys: u32,
+    },
     /// Poisson with a rate that follows the time of day.
     Daily {
         /// The mean rate over whole days, per second.
@@ -101,6 +108,9 @@ impl ArrivalProcess {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
             ArrivalProcess::Every(period) => 1.0 / period.as_secs_f64(),
+            ArrivalProcess::Scheduled { interval, keys } => {
+                f64::from(*keys) / interval.as_secs_f64()
+            }
             ArrivalProcess::Closed { clients, think } => f64::from(*clients) / think.as_secs_f64(),
             ArrivalProcess::Daily { rate, day } => rate * day.mean_factor(duration),
             ArrivalProcess::Pulses { pulses, rate } => {
@@ -127,7 +137,7 @@ impl ArrivalProcess {
     }
 
     /// The arrivals that a peak adds to these, so that both together have the multiplied rate.
-    /// `None` for closed loops and traces, which have no rate to multiply.
+    /// `None` for closed loops, schedules, and traces, which have no rate to multiply.
     ///
     /// The usual arrivals stay as they are. So cases with and without the peak differ only by the
     /// additional operations.
@@ -145,6 +155,7 @@ impl ArrivalProcess {
                 rate: extra * rate,
             },
             ArrivalProcess::Peak { .. }
+            | ArrivalProcess::Scheduled { .. }
             | ArrivalProcess::Closed { .. }
             | ArrivalProcess::Replayed(_) => return None,
         };
@@ -174,6 +185,7 @@ impl ArrivalProcess {
             ArrivalProcess::Steady(_)
             | ArrivalProcess::Replayed(_)
             | ArrivalProcess::Every(_)
+            | ArrivalProcess::Scheduled { .. }
             | ArrivalProcess::Closed { .. } => self.per_second(time),
         }
     }
@@ -187,6 +199,7 @@ impl ArrivalProcess {
             ArrivalProcess::Steady(_)
             | ArrivalProcess::Replayed(_)
             | ArrivalProcess::Every(_)
+            | ArrivalProcess::Scheduled { .. }
             | ArrivalProcess::Closed { .. } => self.rate_at(Time::ZERO),
         }
     }
@@ -204,7 +217,9 @@ impl ArrivalProcess {
             ArrivalProcess::Peak { at_full_height, .. } => {
                 **at_full_height = at_full_height.scaled_by(factor);
             }
-            ArrivalProcess::Every(_) | ArrivalProcess::Closed { .. } => {}
+            ArrivalProcess::Every(_)
+            | ArrivalProcess::Scheduled { .. }
+            | ArrivalProcess::Closed { .. } => {}
         }
         scaled
     }
@@ -234,6 +249,7 @@ impl ArrivalProcess {
             | ArrivalProcess::Pulses { .. }
             | ArrivalProcess::Peak { .. } => true,
             ArrivalProcess::Every(_)
+            | ArrivalProcess::Scheduled { .. }
             | ArrivalProcess::Closed { .. }
             | ArrivalProcess::Replayed(_) => false,
         }
@@ -243,6 +259,14 @@ impl ArrivalProcess {
     pub fn period(&self) -> Option<Duration> {
         match self {
             ArrivalProcess::Every(period) => Some(*period),
+            _ => None,
+        }
+    }
+
+    /// Returns the interval at which each key is used, if there is a schedule.
+    pub fn interval_per_key(&self) -> Option<Duration> {
+        match self {
+            ArrivalProcess::Scheduled { interval, .. } => Some(*interval),
             _ => None,
         }
     }
@@ -276,7 +300,7 @@ pub struct ArrivalGenerator {
 
 impl ArrivalGenerator {
     /// Generates the arrivals from `start` on. The sequence may end after `duration`. It is empty
-    /// for closed loops and replayed traces, whose operations begin in other ways.
+    /// for closed loops, schedules, and traces, whose operations begin in other ways.
     pub fn new(
         process: &ArrivalProcess,
         rng_stream: RngStream,

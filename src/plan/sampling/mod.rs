@@ -185,7 +185,18 @@ impl Planner<'_> {
         let has_unlimited_caches = case
             .namespace_indices()
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
-        if is_cold && self.has_busy_queues && has_unlimited_caches && case.faults.is_empty() {
+        // A schedule only ever runs on the sampled keys.
+        let has_schedule = case
+            .populations
+            .iter()
+            .flat_map(|clients| &clients.streams)
+            .any(|stream| stream.process.interval_per_key().is_some());
+        if is_cold
+            && !has_schedule
+            && self.has_busy_queues
+            && has_unlimited_caches
+            && case.faults.is_empty()
+        {
             sample.unsampled_until =
                 (Time::ZERO + self.time_for(self.operations)).min(sample.periods[0].times.end);
             sample.operations += self.operations;

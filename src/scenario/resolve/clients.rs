@@ -225,6 +225,21 @@ pub(super) fn set_client_keys(
         };
         let namespace_popularity = namespace.catalog.popularity();
 
+        let mut schedules = spec
+            .total_rates()
+            .filter(|rate| rate.interval().is_some())
+            .peekable();
+        if schedules.peek().is_some() {
+            let uniform = Arc::new(PopulationKeys::uniform(namespace_popularity.count()));
+            for schedule in schedules {
+                match schedule.kind {
+                    OpKind::Read => clients.read_keys = Some(Arc::clone(&uniform)),
+                    _ => clients.write_keys = Some(Arc::clone(&uniform)),
+                }
+            }
+            continue;
+        }
+
         if let Some(keys) = &spec.keys {
             match resolve_keys(*keys.get_ref(), "keys", namespace_popularity, spec, clients) {
                 Ok(resolved) => clients.read_keys = Some(Arc::new(resolved)),

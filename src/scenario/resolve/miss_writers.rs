@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use edgelag_base::PopulationIx;
 use edgelag_model::case::{Namespace, Population, PopulationKeys, Stream};
-use edgelag_model::workload::{Mix, OpKind, PopularitySpec};
+use edgelag_model::workload::{Mix, OpKind};
 use edgelag_plan::offered_load::share_of_renewals;
 
 use crate::resolve::flows::ClientDrafts;
@@ -87,13 +87,9 @@ pub(super) fn estimate_misses(namespaces: &[Namespace], populations: &mut [Popul
         let share = share_of_renewals(popularity, reads[writers.namespace], expires.median());
 
         // No key is written much more than once per expiry, however hot it is.
-        let uniform = PopularitySpec::Uniform.for_key_count(popularity.count());
+        let uniform = PopulationKeys::uniform(popularity.count());
         let writers = &mut populations[position];
-        writers.write_keys = Some(Arc::new(PopulationKeys {
-            popularity: uniform.expect("any number of keys can be equally popular"),
-            order: None,
-            home: None,
-        }));
+        writers.write_keys = Some(Arc::new(uniform));
         for stream in &mut writers.streams {
             *stream = stream.scaled_by(share);
         }

@@ -9,7 +9,7 @@ use edgelag_model::workload::Peak;
 
 use crate::check::names::check_table_names;
 use crate::resolve::timing::resolve_start;
-use crate::spec::clients::PeakSpec;
+use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
@@ -91,9 +91,12 @@ fn check_clients(
     populations: &[Population],
     peak_count: usize,
 ) -> Result<(), Problem> {
+    let has_only_schedules = |spec: &ClientSpec| {
+        spec.arrivals.is_none() && spec.total_rates().all(|rate| rate.interval().is_some())
+    };
     let mut specs = file.client.values();
-    if specs.all(|spec| spec.is_closed_loop() || spec.trace.is_some()) {
-        let message = "the peak has no effect: closed loops and traces have no rate to multiply";
+    if specs.all(|spec| spec.is_closed_loop() || spec.trace.is_some() || has_only_schedules(spec)) {
+        let message = "the peak has no effect: closed loops, schedules, and traces have no rate";
         let help = "give clients a rate, such as reads = \"100/s\", or remove the peak";
         return Err(Problem::new(message).help(help));
     }

@@ -4,7 +4,9 @@
 use std::iter::zip;
 
 use edgelag_base::geography::Coordinates;
-use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Problem, Rate, Spanned, Time};
+use edgelag_base::{
+    Duration, KeyId, LocationIx, NamespaceIx, Problem, Rate, RateOrSchedule, Spanned, Time,
+};
 use edgelag_model::case::{FlashCrowd, LocationShare, Stream, Trace};
 use edgelag_model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, MixSpec, OpKind,
@@ -148,14 +150,17 @@ impl TrafficContext<'_> {
         let mut weights = MixSpec::default();
         let mut sum = 0.0;
         for rate in self.spec.total_rates() {
+            let RateOrSchedule::Rate(total) = rate.value else {
+                continue;
+            };
             let weight = match rate.kind {
                 OpKind::Read => &mut weights.read,
                 OpKind::Write => &mut weights.write,
                 OpKind::Update => &mut weights.update,
                 OpKind::Delete => &mut weights.delete,
             };
-            *weight = rate.per_second;
-            sum += rate.per_second;
+            *weight = total.as_per_second();
+            sum += total.as_per_second();
         }
 
         let Some(sum) = Rate::per_second(sum) else {
@@ -166,7 +171,58 @@ impl TrafficContext<'_> {
         // If all rates are 0, nothing arrives, and any mix will do.
         let mix = Mix::try_from(weights).unwrap_or_default();
         let arrivals = Spanned::new(first.span.clone(), ArrivalsSpec::Poisson(sum));
-        self.resolve_arrivals(&arrivals, mix, errors)
+        let mut traffic = self.resolve_arrivals(&arrivals, mix, errors);
+        self.add_schedules(&mut traffic, errors);
+        traffic
+    }
+
+    /// Adds a stream for each location and each schedule, such as `reads = "every 30s"`.
+    fn add_schedules(&self, traffic: &mut ClientTraffic, errors: &mut Vec<Diagnostic>) {
+        for rate in self.spec.total_rates() {
+            let Some(interval) = rate.interval() else {
+                continue;
+            };
+            errors.extend(self.schedule_conflict(&rate));
+
+            let process = ArrivalProcess::Scheduled {
+                interval,
+                keys: self.keys.count() as u32,
+            };
+            traffic.streams.retain(|stream| stream.per_second > 0.0);
+            traffic.streams.extend(self.at.iter().map(|&location| {
+                Stream::new(
+                    location,
+                    process.clone(),
+                    Mix::only(rate.kind),
+                    self.duration,
+                )
+            }));
+            traffic.mix = overall_mix(&traffic.streams);
+        }
+    }
+
+    /// Rejects the options that choose keys or times, since a schedule fixes both.
+    fn schedule_conflict(&self, schedule: &TotalRate) -> Option<Diagnostic> {
+        let spec = self.spec;
+        let is_heartbeat = schedule.kind == OpKind::Write;
+        let (key, _) = [
+            ("keys", spec.keys.is_some()),
+            ("write_keys", spec.write_keys.is_some()),
+            ("day", spec.day.is_some()),
+            ("flash", !spec.flash.is_empty()),
+            ("updates", is_heartbeat && spec.updates.is_some()),
+            ("deletes", is_heartbeat && spec.deletes.is_some()),
+        ]
+        .into_iter()
+        .find(|&(_, is_set)| is_set)?;
+
+        Some(Diagnostic::new_with_help(
+            format!(
+                "a schedule uses every key at fixed times, so these clients can't have `{key}`"
+            ),
+            schedule.span.clone(),
+            "move the schedule to its own [client.NAME]",
+        ))
     }
 
     /// Reports the keys that describe the traffic in another form than a total rate does.
@@ -574,4 +630,16 @@ fn periodic_arrivals(period: Duration, factor: f64) -> ArrivalProcess {
     }
     let nanos = period.as_nanos() as f64 / factor;
     ArrivalProcess::Every(Duration::from_nanos_f64(nanos.max(1.0)))
+}
+
+fn overall_mix(streams: &[Stream]) -> Mix {
+    let rate = |kind| {
+        streams
+            .iter()
+            .map(|stream| stream.per_second * stream.mix.share(kind))
+            .sum()
+    };
+    let mut weights = MixSpec::default();
+    [weights.read, weights.write, weights.update, weights.delete] = OpKind::ALL.map(rate);
+    Mix::try_from(weights).unwrap_or_default()
 }

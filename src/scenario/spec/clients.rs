@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Duration, Probability, Rate, Spanned, defaults};
+use edgelag_base::{Duration, Probability, Rate, RateOrSchedule, Spanned, defaults};
 use edgelag_model::case::WRITE_KINDS;
 use edgelag_model::conflicts::Retries;
 use edgelag_model::workload::{
@@ -33,11 +33,12 @@ pub(crate) struct ClientSpec {
     /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
     /// locations, or by weight, and arrive as a Poisson process. Set either total rates, or
     /// `arrivals` and `mix`. To switch from an inherited form, set both keys of the new one.
+    /// For polling, `"every 30s"` reads each key at each location on that schedule.
     #[schemars(extend("x-replaces" = ["arrivals", "trace"]))]
-    pub(crate) reads: Option<Spanned<Rate>>,
-    /// Total rate of writes, as for `reads`; 0 by default.
+    pub(crate) reads: Option<Spanned<RateOrSchedule>>,
+    /// Total rate of writes, or a schedule for heartbeats, as for `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
-    pub(crate) writes: Option<Spanned<Rate>>,
+    pub(crate) writes: Option<Spanned<RateOrSchedule>>,
     /// Total rate of read-modify-write updates, as for `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) updates: Option<Spanned<Rate>>,
@@ -163,14 +164,21 @@ impl ClientSpec {
             .collect()
     }
 
-    /// The total rates that are set.
+    /// Yields each of `reads`, `writes`, `updates`, and `deletes` that is set.
     pub(crate) fn total_rates(&self) -> impl Iterator<Item = TotalRate> {
-        let rates = [&self.reads, &self.writes, &self.updates, &self.deletes];
+        let widen =
+            |rate: &Spanned<Rate>| Spanned::new(rate.span(), RateOrSchedule::Rate(*rate.get_ref()));
+        let rates = [
+            self.reads.clone(),
+            self.writes.clone(),
+            self.updates.as_ref().map(widen),
+            self.deletes.as_ref().map(widen),
+        ];
         zip(OpKind::ALL, rates).filter_map(|(kind, rate)| {
-            let rate = rate.as_ref()?;
+            let rate = rate?;
             Some(TotalRate {
                 kind,
-                per_second: rate.get_ref().as_per_second(),
+                value: *rate.get_ref(),
                 span: rate.span(),
             })
         })
@@ -183,11 +191,19 @@ pub(crate) const TOTAL_RATE_KEYS: [&str; 4] = ["reads", "writes", "updates", "de
 /// The rate of one kind of operations, over all locations of a population.
 pub(crate) struct TotalRate {
     pub(crate) kind: OpKind,
-    pub(crate) per_second: f64,
+    pub(crate) value: RateOrSchedule,
     pub(crate) span: SourceRange,
 }
 
 impl TotalRate {
+    /// Returns the interval if this is a schedule.
+    pub(crate) fn interval(&self) -> Option<Duration> {
+        match self.value {
+            RateOrSchedule::Every(interval) => Some(interval),
+            RateOrSchedule::Rate(_) => None,
+        }
+    }
+
     /// Its key in `[client.NAME]`.
     pub(crate) fn key(&self) -> &'static str {
         TOTAL_RATE_KEYS[self.kind as usize]
@@ -195,7 +211,7 @@ impl TotalRate {
 }
 
 /// A traffic peak, which temporarily multiplies the rates of all clients. It does not affect closed
-/// loops, traces or flash crowds. Peaks must not overlap.
+/// loops, schedules, traces or flash crowds. Peaks must not overlap.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {

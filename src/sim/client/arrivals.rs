@@ -10,6 +10,7 @@ use edgelag_model::case::{Namespace, Stream};
 use edgelag_model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
 
 use crate::client::replay::{Replay, TraceFields};
+use crate::client::schedule::Schedule;
 use crate::client::selection::Selection;
 use crate::event_queue::Priority;
 use crate::requests::RowTtls;
@@ -210,7 +211,13 @@ pub(crate) fn arrival_streams(
         for (index, stream) in clients.streams.iter().enumerate() {
             let is_drawn = !stream.process.is_replayed();
             if is_drawn && inside(stream.location) && selection.wants_any_of(&stream.mix) {
-                all.push(ArrivalStream::new(trial, population, index));
+                let rng_stream = stream_of_arrivals(trial, population, stream);
+                let schedule =
+                    Schedule::new(trial, clients.namespace, stream, rng_stream, selection);
+                all.push(ArrivalStream {
+                    schedule: schedule.map(Box::new),
+                    ..ArrivalStream::new(trial, population, index)
+                });
             }
         }
     }
@@ -238,6 +245,7 @@ pub(crate) struct ArrivalStream {
     next: usize,
     /// Number of steps of the arrival process so far, for checks whether the trial was canceled.
     steps: u64,
+    schedule: Option<Box<Schedule>>,
     /// The trace that is replayed, if any.
     replay: Option<Box<Replay>>,
     /// The additional fields of each operation in the block, if they are from a trace.
@@ -303,6 +311,7 @@ impl ArrivalStream {
             block: Vec::new(),
             next: 0,
             steps: 0,
+            schedule: None,
             replay: None,
             trace_fields: Vec::new(),
         }
@@ -329,6 +338,11 @@ impl ArrivalStream {
     fn refill(&mut self, trial: &Trial, count: usize, selection: Selection, batch: &mut Batch) {
         self.block.clear();
         self.next = 0;
+        if let Some(schedule) = &mut self.schedule {
+            self.block
+                .extend(std::iter::from_fn(|| schedule.next(trial)).take(count));
+            return;
+        }
         if let Some(replay) = &mut self.replay {
             self.trace_fields.clear();
             replay.read(

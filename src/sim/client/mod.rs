@@ -12,6 +12,7 @@ pub(crate) mod replay;
 pub(crate) mod replayed_reads;
 mod response;
 mod retries;
+mod schedule;
 pub(crate) mod selection;
 mod timeouts_and_hedges;
 

@@ -44,9 +44,11 @@ impl Trial<'_> {
             rng_stream = rng_stream.substream(sample.start_of_window(now).label());
         }
 
+        let request_rate = self.request_rate(cache.namespace, cache.tier, cache.location, key);
         Some(WarmStart {
             since,
-            request_rate: self.request_rate(cache.namespace, cache.tier, cache.location, key),
+            request_rate,
+            poll_interval: self.poll_interval(cache.namespace, cache.location, request_rate),
             rng_stream,
         })
     }

@@ -1,7 +1,9 @@
 //! How often caches are asked for a key, on average and without peaks. The initial entries of the
 //! caches depend on it.
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, PopulationIx};
+use std::collections::BTreeMap;
+
+use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, PopulationIx};
 use edgelag_model::cache::{Tier, TierSpec};
 use edgelag_model::case::{Case, Population};
 use edgelag_model::workload::{KeyShare, OpKind};
@@ -18,6 +20,8 @@ pub(super) struct ReadRates {
     common: Vec<f64>,
     /// The reads of populations that choose keys in their own way.
     own: Vec<PopulationRates>,
+    /// The shortest interval at each location that polls.
+    poll_intervals: BTreeMap<LocationIx, Duration>,
 }
 
 /// Operations per second of one kind and one population.
@@ -34,6 +38,7 @@ impl ReadRates {
         let no_reads = ReadRates {
             common: vec![0.0; case.locations.len()],
             own: Vec::new(),
+            poll_intervals: BTreeMap::new(),
         };
         let mut rates = vec![no_reads; case.namespaces.len()];
         for (position, clients) in case.populations.iter().enumerate() {
@@ -44,6 +49,19 @@ impl ReadRates {
 
     fn add(&mut self, population: PopulationIx, clients: &Population) {
         let streams = clients.streams.iter().filter(|stream| stream.is_regular());
+        for stream in streams
+            .clone()
+            .filter(|stream| stream.reads_per_second() > 0.0)
+        {
+            if let Some(interval) = stream.process.interval_per_key() {
+                let shortest = self
+                    .poll_intervals
+                    .entry(stream.location)
+                    .or_insert(interval);
+                *shortest = interval.min(*shortest);
+            }
+        }
+
         let has_own_keys = READING_KINDS
             .iter()
             .any(|&kind| clients.keys_for(kind).is_some());
@@ -88,6 +106,20 @@ impl KeyReads<'_> {
 }
 
 impl Trial<'_> {
+    /// Returns a location's polling interval if that accounts for nearly all of `request_rate`.
+    pub(super) fn poll_interval(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+        request_rate: f64,
+    ) -> Option<Duration> {
+        const TOLERANCE: f64 = 0.1;
+
+        let interval = *self.read_rates[namespace].poll_intervals.get(&location)?;
+        let requests_per_poll = request_rate * interval.as_secs_f64();
+        ((requests_per_poll - 1.0).abs() < TOLERANCE).then_some(interval)
+    }
+
     /// How often a key is read when the simulation of its namespace begins.
     pub(super) fn reads_of_key(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
         let spec = &self.case.namespaces[namespace];

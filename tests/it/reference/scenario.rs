@@ -16,6 +16,7 @@ const SHARED: &[(&str, &str)] = &[
     ("DistSpec2", "Distribution of sizes"),
     ("Bytes", "Size"),
     ("Rate", "Rate"),
+    ("RateOrSchedule", "Rate or schedule"),
     ("Bandwidth", "Bandwidth"),
     ("Probability", "Probability"),
     ("Names", "One or several locations"),

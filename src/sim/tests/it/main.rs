@@ -25,6 +25,7 @@ mod properties;
 mod queues;
 mod refsim;
 mod sampling;
+mod schedules;
 mod stores;
 mod trace_ttl;
 mod tracing;

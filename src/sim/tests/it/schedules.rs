@@ -1,0 +1,74 @@
+//! Checks polls and heartbeats against closed forms.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::Time;
+use edgelag_sim::Execution;
+use edgelag_test_support::lab::{self, agrees};
+
+fn scenario(keys: u32, ttl: &str, traffic: &str) -> String {
+    format!(
+        "trials = 10
+        duration = '100s'
+        namespace.kv.keys = {{ count = {keys}, popularity.zipf = 0.99 }}
+        namespace.kv.replicas = ['IAD']
+        namespace.kv.cache.edge.ttl = '{ttl}'
+        client.devices = {{ at = ['FRA', 'NRT'], {traffic} }}"
+    )
+}
+
+#[test]
+fn each_key_at_each_location_keeps_its_schedule() {
+    let text = scenario(7, "5s", "reads = 'every 10s', writes = 'every 25s'");
+    let mut starts: BTreeMap<_, Vec<Time>> = BTreeMap::new();
+    for record in lab::first_history(&lab::load(&text).cases[0]).records {
+        let series = (record.writes(), record.location, record.key);
+        starts.entry(series).or_default().push(record.begun);
+    }
+
+    assert_eq!(starts.len(), 2 * 2 * 7);
+    for ((is_write, ..), times) in starts {
+        assert!(times.len() >= 4);
+        for [earlier, later] in times.array_windows() {
+            assert_eq!(
+                later.since(*earlier).as_secs_f64(),
+                if is_write { 25.0 } else { 10.0 }
+            );
+        }
+    }
+}
+
+/// One poll misses, and then all polls within the TTL hit. The trial covers no whole number of
+/// these cycles, so the caches must also start in the right state.
+#[test]
+fn one_poll_per_cycle_misses() {
+    for (ttl, polls_per_cycle) in [("20s", 1.0), ("40s", 2.0), ("60s", 3.0), ("140s", 5.0)] {
+        for (keys, sample) in [(500, "'off'"), (1_000_000, "10_000")] {
+            let text = format!(
+                "sample = {sample}\n{}",
+                scenario(keys, ttl, "reads = 'every 30s'")
+            );
+            agrees(
+                &text,
+                lab::run(&text).read("hit_ratio", "rate"),
+                1.0 - 1.0 / polls_per_cycle,
+            );
+        }
+    }
+}
+
+#[test]
+fn executions_agree_on_schedules_mixed_with_rates() {
+    for traffic in [
+        "reads = 'every 3s', writes = '2/s'",
+        "reads = '20/s', writes = 'every 9s'",
+    ] {
+        let [direct, general] = [Execution::Direct, Execution::General].map(|execution| {
+            lab::run_by(execution, &scenario(20, "5s", traffic))
+                .read("stale_rate", "rate")
+                .value
+        });
+        assert!(direct > 0.0);
+        assert_eq!(direct, general, "{traffic}");
+    }
+}
