@@ -515,12 +515,16 @@ impl Protocol for PrimaryBackup {
             }
             // The only other message to a backup is `Message::Store`.
             (Participant::Replica(backup), _) => self.receive_write(backup, exchange, context),
-            (Participant::Coordinator, Message::Timer(_)) => self.try_commit(exchange, context),
-            // The only other message to the coordinator is `Message::Stored`, from a backup.
-            (Participant::Coordinator, _) => {
-                exchange.responses += 1;
+            (Participant::Coordinator, Message::Stored { by }) => {
+                // A backup receives a write twice if a fault reshapes the tree while it's in transit.
+                if !exchange.responded.contains(by) {
+                    exchange.responded.insert(by);
+                    exchange.responses += 1;
+                }
                 self.try_commit(exchange, context);
             }
+            // The only other message to the coordinator is `Message::Timer`.
+            (Participant::Coordinator, _) => self.try_commit(exchange, context),
         }
     }
 }
