@@ -86,11 +86,7 @@ impl StartPlan {
         // Empty caches would flood the servers, whose backlog can outlast the settling time or
         // start a retry storm. Closed loops can't flood them, but would race ahead without queues.
         if !case.starts_cold && case.has_queues() && case.closed_loop_clients().next().is_none() {
-            let filled = case
-                .namespace_indices()
-                .filter(|&index| {
-                    case.namespaces[index].has_caches() && can_start_early(case, index)
-                })
+            let filled = cached_in_front_of_queues(case)
                 .map(|index| plan.namespaces[index].begins + cache_settling_time(case, index));
             plan.queues_begin = filled.max().unwrap_or(Time::MIN).min(Time::ZERO);
         }
@@ -534,11 +530,23 @@ fn time_behind_caches(case: &Case) -> Duration {
     if !case.has_queues() {
         return Duration::ZERO;
     }
-    let early = case
-        .namespace_indices()
-        .filter(|&it| can_start_early(case, it));
-    let filling = early.map(|it| cache_settling_time(case, it)).max();
+    let filling = cached_in_front_of_queues(case)
+        .map(|index| cache_settling_time(case, index))
+        .max();
     Duration::from_nanos_f64(SHARE_OF_FILLING * 1e9 * filling.unwrap_or_default().as_secs_f64())
+}
+
+/// Returns the namespaces whose caches fill before time zero and whose misses can wait in a queue.
+fn cached_in_front_of_queues(case: &Case) -> impl Iterator<Item = NamespaceIx> {
+    let owns_servers = |index| {
+        case.limited_stations().any(|(station, _)| {
+            matches!(case.stations[station].owner, StationOwner::Namespace(owner, _) if owner == index)
+        })
+    };
+
+    case.namespace_indices()
+        .filter(|&index| case.namespaces[index].has_caches() && can_start_early(case, index))
+        .filter(move |&index| owns_servers(index) || shares_resources(case, index))
 }
 
 /// How many times as long as an incident the servers may need to work off its backlog. During the
