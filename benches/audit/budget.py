@@ -11,18 +11,21 @@ presets, that includes thresholds at twice the reported values, as in length.py.
 
 Each capacity task also runs as a search, and with a hundred times the traffic, keys, and machines.
 The key count stops at its limit of 100 million.
+
+With --why, it times `edgelag why` on the starter file and the shipped scenarios instead.
 """
 
 import argparse
 import os
 import subprocess
 import tempfile
+import time
 import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from audit import ROOT, TARGET
-from length import budget_findings, open_thresholds, run
+from length import budget_findings, open_thresholds, run, timed
 
 WORKLOADS = {
     "3 writes/day": {"reads": "500/s", "writes": "3/day"},
@@ -91,6 +94,29 @@ def task_row(arguments, task):
     return cells
 
 
+def why_row(arguments, scenario):
+    """Returns the seconds until the story appears, and the cost of the whole command."""
+    with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(1) as pool:
+        folder = Path(name)
+        if scenario is None:
+            scenario = "my.toml"
+            subprocess.run(
+                [arguments.edgelag, "new", scenario], cwd=folder, check=True, capture_output=True
+            )
+
+        output = folder / "stdout"
+        output.touch()
+        start = time.monotonic()
+        running = pool.submit(timed, arguments, folder, "why", scenario, "-o", "out")
+        while not running.done() and output.stat().st_size == 0:
+            time.sleep(0.02)
+        story = time.monotonic() - start
+
+        _, result = running.result()
+        cost = f"{result.cpu_seconds:.1f} s, {result.peak_bytes / 1e6:.0f} MB"
+        return [f"{story:.1f} s", f"**{result.error}**" if result.error else cost]
+
+
 def print_table(arguments, folder, columns, row):
     files = sorted((ROOT / folder).glob("*.toml"), key=lambda file: file.stem)
     files = [file for file in files if not arguments.names or file.stem in arguments.names]
@@ -108,8 +134,14 @@ def main():
     )
     parser.add_argument("--edgelag", type=os.path.abspath, default=TARGET / "release/edgelag")
     parser.add_argument("--timeout", type=int, default=300, help="CPU seconds per run")
+    parser.add_argument("--why", action="store_true", help="time `edgelag why` instead")
     parser.add_argument("names", nargs="*", help="presets or scenarios; default: all")
     arguments = parser.parse_args()
+
+    if arguments.why:
+        print_table(arguments, "scenarios", ["scenario", "story", "in all"], why_row)
+        print(f"| starter file | {' | '.join(why_row(arguments, None))} |")
+        return
 
     print_table(arguments, "scenarios", ["scenario", "cases", "CPU s per case"], scenario_row)
     print_table(arguments, "tests/it/capacity", ["task", "verdict", "search", "100×"], task_row)

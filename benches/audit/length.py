@@ -182,6 +182,27 @@ class Run:
     cases: int = 1
 
 
+def timed(arguments, folder, *command):
+    """Runs edgelag on one thread. Returns its exit code, and a `Run` with its cost and error."""
+    with (folder / "stdout").open("w") as stdout, (folder / "stderr").open("w") as stderr:
+        process = subprocess.Popen(
+            [arguments.edgelag, *command, "--threads", "1"],
+            cwd=folder,
+            stdout=stdout,
+            stderr=stderr,
+        )
+    resource.prlimit(process.pid, resource.RLIMIT_CPU, (arguments.timeout, arguments.timeout))
+    _, status, usage = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+
+    result = Run({}, 0, "", usage.ru_utime + usage.ru_stime, 1_024 * usage.ru_maxrss)
+    if process.returncode not in (0, 1, 3):
+        lines = (folder / "stderr").read_text().splitlines()
+        errors = [line for line in lines if "error" in line or "panicked" in line]
+        result.error = errors[0] if errors else "timed out"
+    return process.returncode, result
+
+
 def run(arguments, scenario, *options):
     """Runs a scenario, given as text or as a `Path`."""
     with tempfile.TemporaryDirectory() as name:
@@ -190,23 +211,12 @@ def run(arguments, scenario, *options):
         if isinstance(scenario, str):
             file = folder / "s.toml"
             file.write_text(scenario)
-        command = [arguments.edgelag, "run", file, "-o", "out", "--format", "json"]
-        with (folder / "stdout").open("w") as stdout, (folder / "stderr").open("w") as stderr:
-            process = subprocess.Popen(
-                [*command, "--threads", "1", *options], cwd=folder, stdout=stdout, stderr=stderr
-            )
-        resource.prlimit(process.pid, resource.RLIMIT_CPU, (arguments.timeout, arguments.timeout))
-        _, status, usage = os.wait4(process.pid, 0)
-        process.returncode = os.waitstatus_to_exitcode(status)
-
-        result = Run({}, 0, "", usage.ru_utime + usage.ru_stime, 1_024 * usage.ru_maxrss)
-        if process.returncode not in (0, 1, 3):
-            lines = (folder / "stderr").read_text().splitlines()
-            errors = [line for line in lines if "error" in line or "panicked" in line]
-            result.error = errors[0] if errors else "timed out"
+        command = ["run", file, "-o", "out", "--format", "json", *options]
+        code, result = timed(arguments, folder, *command)
+        if result.error:
             return result
 
-        result.is_inconclusive = process.returncode == 3
+        result.is_inconclusive = code == 3
         document = json.loads((folder / "stdout").read_text())
         result.summary = " ".join(document["summary"])
         result.metrics = {metric["metric"]: metric for metric in document["metrics"]}

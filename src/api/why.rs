@@ -12,11 +12,9 @@ use crate::run::{Progress, load};
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// What happened to each explained read.
-    pub reads: Vec<Story>,
-    /// What happened to each explained flow. If there is one, no read is explained.
-    pub flows: Vec<Story>,
-    /// The tested fixes: passing fixes first, ordered by effectiveness.
+    /// What led to each explained stale read, failed flow, or lost update.
+    pub stories: Vec<Story>,
+    /// The tested fixes: the best one first, then the others that pass.
     pub fixes: Vec<TestedFix>,
     /// All metrics with each fix. The cases are `no change` and the names of the fixes. `None` if
     /// there is nothing to fix, or the system allows no fix.
@@ -29,7 +27,7 @@ pub struct Diagnosis {
 /// its namespace, as `edgelag why` does. If flows fail and `query` selects no reads, it does so for
 /// a failed flow.
 ///
-/// Each fix takes about as long as a run. Results do not depend on the number of threads.
+/// All fixes share the budget of a few runs. Results do not depend on the number of threads.
 ///
 /// See the crate-level documentation for an example.
 ///
@@ -50,7 +48,10 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
             single_case: context.single_case,
             files: &|name| options.file_named(name),
             policies: &options.policies,
-            depth: Depth::Run(None),
+            depth: Depth::Run {
+                trials: None,
+                events: inquiry.trial().events,
+            },
             threads: options.thread_count(),
             on_progress: &|trials| progress.add(trials),
         };
@@ -60,8 +61,7 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
     let (fixes, results) = compared.unzip();
     let why = explained.why(fixes.as_ref());
     Ok(Diagnosis {
-        reads: why.reads.iter().map(|read| why.story(read)).collect(),
-        flows: why.flows.iter().map(|flow| why.flow_story(flow)).collect(),
+        stories: why.stories().collect(),
         text: explained.to_text() + &why.fixes_to_text(),
         json: why.to_json(),
         fixes: fixes.map(|it| it.tested).unwrap_or_default(),
@@ -70,7 +70,7 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
 }
 
 impl Diagnosis {
-    /// The first fix that [`TestedFix::is_best`], if there is one.
+    /// The fix that [`TestedFix::is_best`], if there is one.
     pub fn best(&self) -> Option<&TestedFix> {
         self.fixes.iter().find(|fix| fix.is_best)
     }

@@ -44,12 +44,18 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
 
     let explained = inquiry.explain();
     let Some(plan) = explained.fix_plan() else {
-        print_explanation(&explained, None, "", args)?;
+        print_story(&explained, args)?;
+        print_fixes(&explained, None, "", args)?;
         return Ok(ExitCode::SUCCESS);
     };
 
     let mut destination = Destination::open(args, &subject)?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
+    if let Err(error) = print_story(&explained, args) {
+        destination.abandon();
+        return Err(error);
+    }
+
     let fixes = match test_fixes(&plan, inquiry.trial(), &subject, args, &signals) {
         Ok(fixes) => fixes,
         Err(Error::Stopped) => {
@@ -71,7 +77,7 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         pluralize(file_count, "file"),
         display_path(destination.path())
     );
-    print_explanation(&explained, fixes.as_ref(), &footer, args)?;
+    print_fixes(&explained, fixes.as_ref(), &footer, args)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -86,8 +92,16 @@ fn warn_if_trial_differs(subject: &Subject, trial: &RecordedTrial) {
     }
 }
 
-/// Prints JSON, or the text for people and then `footer`.
-fn print_explanation(
+/// Prints the story right away, because testing the fixes takes much longer.
+fn print_story(explained: &Explained, args: &WhyArgs) -> Result<(), CliError> {
+    if args.format == Format::Human && !args.quiet {
+        print_results(&explained.to_text())?;
+    }
+    Ok(())
+}
+
+/// Prints the fixes and the `footer`, or else everything as JSON.
+fn print_fixes(
     explained: &Explained,
     fixes: Option<&FixComparison>,
     footer: &str,
@@ -97,10 +111,7 @@ fn print_explanation(
     match args.format {
         Format::Json => print_json(&why.to_json()),
         Format::Human if args.quiet => Ok(()),
-        Format::Human => {
-            print_results(&explained.to_text())?;
-            print_document(&(why.fixes_to_text() + footer))
-        }
+        Format::Human => print_document(&(why.fixes_to_text() + footer)),
     }
 }
 
@@ -133,7 +144,10 @@ fn test_fixes(
         single_case: trial.context().single_case,
         files: &|name| subject.open_file(position, name),
         policies: &CustomPolicies::new(),
-        depth: Depth::Run(args.edits().trials),
+        depth: Depth::Run {
+            trials: args.edits().trials,
+            events: trial.events,
+        },
         threads: args.threads.map_or_else(cores, usize::from),
         on_progress: &|trials| {
             progress.add(trials);

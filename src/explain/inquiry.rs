@@ -5,7 +5,7 @@
 
 use edgelag_scenario::Scenario;
 
-use crate::analysis::{Explanation, FlowExplanation, RecordedTrial, WhyError, WhyQuery};
+use crate::analysis::{Example, RecordedTrial, WhyError, WhyQuery};
 use crate::fixes::FixPlan;
 use crate::render::{FixComparison, Why, without_failed_flows, without_stale_reads};
 
@@ -48,8 +48,7 @@ impl<'a> Inquiry<'a> {
     pub fn explain(&'a self) -> Explained<'a> {
         Explained {
             inquiry: self,
-            reads: self.trial.explain(&self.trial.context()),
-            flows: self.trial.explain_flows(),
+            examples: self.trial.examples(),
         }
     }
 }
@@ -57,27 +56,17 @@ impl<'a> Inquiry<'a> {
 /// The answer to an [`Inquiry`].
 pub struct Explained<'a> {
     inquiry: &'a Inquiry<'a>,
-    reads: Vec<Explanation>,
-    flows: Vec<FlowExplanation>,
+    examples: Vec<Example>,
 }
 
 impl Explained<'_> {
-    /// The fixes for the first explained flow or read; `None` if no selected read is stale, and no
-    /// flow has failed.
+    /// Returns the fixes for the first example, or `None` if nothing went wrong.
     pub fn fix_plan(&self) -> Option<FixPlan> {
         let trial = &self.inquiry.trial;
-        let context = trial.context();
-        if let Some(flow) = self.flows.first() {
-            return Some(FixPlan::for_flow(
-                &context,
-                &trial.history,
-                flow.flow().flow,
-            ));
-        }
-        Some(FixPlan::for_read(
-            &context,
+        Some(FixPlan::new(
+            &trial.context(),
             &trial.history,
-            self.reads.first()?,
+            self.examples.first()?,
         ))
     }
 
@@ -86,8 +75,7 @@ impl Explained<'_> {
         Why {
             scenario: self.inquiry.name,
             trial_context: self.inquiry.trial.context(),
-            reads: &self.reads,
-            flows: &self.flows,
+            examples: &self.examples,
             fixes,
         }
     }
@@ -100,7 +88,7 @@ impl Explained<'_> {
             trial,
             ..
         } = self.inquiry;
-        let answer = if self.reads.is_empty() && self.flows.is_empty() {
+        let answer = if self.examples.is_empty() {
             without_stale_reads(scenario, query, trial)
         } else {
             self.why(None).to_text(&scenario.title, trial)

@@ -11,7 +11,9 @@ use edgelag_api::fixes::{Depth, FixBench};
 use edgelag_base::Duration;
 use edgelag_cli::cores;
 use edgelag_cli::failure::CliError;
-use edgelag_explain::{Explanation, FixPlan, Reason, SelectedRead, TrialContext, Why};
+use edgelag_explain::{
+    Example, Explanation, FixPlan, Narrative, Reason, SelectedRead, TrialContext,
+};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_sim::oracle::Cause;
@@ -148,7 +150,6 @@ fn analyze(
         record,
         reason: Reason::Chosen,
         among: 1,
-        is_part: true,
     };
 
     let single_case = replay.scenario.single_case(0);
@@ -160,6 +161,7 @@ fn analyze(
     let mut explanation = Explanation::new(&trial_context, &history, selected);
     // The trace has another name for the key.
     explanation.facts.key_name = entry.key;
+    let example = Example::StaleRead(Box::new(explanation));
 
     let mut changes = Vec::new();
     let mut verdict = None;
@@ -178,7 +180,7 @@ fn analyze(
             threads: cores(),
             on_progress: &|_| is_wanted(),
         };
-        match bench.compare(&FixPlan::for_read(&trial_context, &history, &explanation)) {
+        match bench.compare(&FixPlan::new(&trial_context, &history, &example)) {
             Ok(Some((fixes, _))) => {
                 verdict = fixes.summary.lines.first().cloned();
                 changes = fixes.rows_in_words();
@@ -191,14 +193,8 @@ fn analyze(
         return Ok(None);
     }
 
-    let why = Why {
-        scenario: "session",
-        trial_context,
-        reads: std::slice::from_ref(&explanation),
-        flows: &[],
-        fixes: None,
-    };
-    let story = why.story(&explanation);
+    let narrative = Narrative::new(case, &example);
+    let story = narrative.to_story();
     let read = &history.records[record];
     Ok(Some(Analysis {
         id: entry.id,
@@ -207,7 +203,7 @@ fn analyze(
         events: story.sentences,
         changes,
         advice: advice(&case.namespaces[read.namespace], read.cause()),
-        diagram: why.diagram(&explanation),
+        diagram: narrative.to_svg(),
     }))
 }
 

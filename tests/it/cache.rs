@@ -45,11 +45,15 @@ fn why_says_that_the_refresh_of_an_expired_entry_failed() {
     for store in ["IAD", "SIN"] {
         let text = FAILING_ORIGIN.replace(r#"["IAD"]"#, &format!("['{store}']"));
         let folder = Folder::empty().file("s.toml", format!("{text}{writer}"));
-        let summary = folder.edgelag("why s.toml").run().exits(0).stdout();
+        let summary = folder
+            .edgelag("why s.toml --each-cause")
+            .run()
+            .exits(0)
+            .stdout();
 
         let words: Vec<&str> = summary.split_whitespace().collect();
         assert!(
-            words.join(" ").contains("because the refresh failed"),
+            words.join(" ").contains("can't refresh its expired entry"),
             "{summary}"
         );
     }

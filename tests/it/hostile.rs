@@ -122,12 +122,16 @@ fn the_page_takes_no_markup_from_a_manifest() {
 
     let folder = results().file("out/notes.svg", "secret");
     let mut manifest = folder.json("out/run.json");
-    let period = serde_json::json!({ "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED });
-    let step =
-        |lane: u64| serde_json::json!({ "at": 0, "lane": lane, "tone": "old", "text": FORGED });
+    let period = serde_json::json!({
+        "from": -1e308, "to": 1e308, "tone": "old", "label": FORGED, "is_stale": true,
+    });
+    let step = |lane: u64| {
+        serde_json::json!({
+            "at": 0, "time": FORGED, "lane": lane, "tone": "old", "text": FORGED,
+        })
+    };
     let story = serde_json::json!({
         "length": 1e308,
-        "length_text": FORGED,
         "lanes": [{ "name": FORGED, "periods": vec![period; 1000] }],
         "steps": ([vec![step(u64::MAX)], vec![step(0); 1000]].concat()),
     });

@@ -3,7 +3,9 @@
 
 use serde_json::{Value, json};
 
+use edgelag_explain::{Narrative, RecordedTrial, WhyQuery};
 use edgelag_teach::playground::{Lesson, lessons};
+use edgelag_test_support::lab::load;
 
 use crate::edgelag::Folder;
 use crate::playground::ask;
@@ -96,128 +98,27 @@ fn lesson_9_has_its_lost_like() {
     assert_eq!(like.version, Some(read + 2));
 }
 
-/// What `edgelag why` says about the read of each lesson that has a stale one. Each `@` stands for
-/// the time of the lesson's next moment.
-const EXPLAINED: [(usize, &[&str]); 10] = [
-    (
-        1,
-        &[
-            "committed at @",
-            "acknowledgment from copy-1",
-            "from the replica in copy-2 at @",
-            "and copy-2 at @",
-        ],
-    ),
-    (
-        2,
-        &[
-            "committed at @",
-            "from copy-2",
-            "version 7 at @, after responses from copy-3",
-            "copy-3 at @",
-        ],
-    ),
-    (
-        3,
-        &[
-            "EZE stored version 74 at @",
-            "wrote version 75",
-            "committed at @",
-            "began at @",
-            "15 versions behind",
-            "by 27.3 s",
-        ],
-    ),
-    (
-        5,
-        &[
-            "OSL stored version 17 at @",
-            "committed at @",
-            "OSL began at @",
-            "by 21.6 s",
-        ],
-    ),
-    (
-        6,
-        &[
-            "BOM stored version 0 at @",
-            "committed at @",
-            "BOM began at @",
-            "overdue by 57.2 s",
-        ],
-    ),
-    (
-        7,
-        &[
-            "committed at @",
-            "2.15 s before the write",
-            "in MAD stored",
-            "MRS stored version 7 at @",
-            "MRS began at @",
-            "by 114 s",
-        ],
-    ),
-    (
-        8,
-        &[
-            "SIN stored version 2 at @",
-            "A client wrote version 3 of key 6 in TXL",
-            "committed at @",
-            "SIN began at @",
-            "overdue by 10 s",
-        ],
-    ),
-    (
-        10,
-        &[
-            "YYC stored version 4 at @",
-            "committed at @",
-            "purge to YYC was dropped",
-            "YYC began at @",
-            "by 15.2 min",
-        ],
-    ),
-    (
-        11,
-        &[
-            "committed at @",
-            "dropped the write's messages from FRA to SIN",
-            "SIN began at @",
-        ],
-    ),
-    (
-        13,
-        &[
-            "committed at @",
-            "IAD was down from 20.000 s",
-            "ATL was promoted at @",
-            "JFK began at @",
-        ],
-    ),
-];
+/// The lessons that show a stale read.
+const EXPLAINED: [usize; 10] = [1, 2, 3, 5, 6, 7, 8, 10, 11, 13];
 
 #[test]
 #[ignore = "slow"]
 fn the_moments_are_those_of_why() {
-    for (number, facts) in EXPLAINED {
-        let lesson = lesson(number);
-        let folder = Folder::empty().file("lesson.toml", lesson.scenario);
-        let selection = match lesson.explained_ns {
-            Some(nanos) => format!("--at {nanos}ns"),
-            None => String::new(),
+    for lesson in EXPLAINED.map(lesson) {
+        let scenario = load(lesson.scenario);
+        let query = WhyQuery {
+            at: lesson.explained_ns.map(|nanos| format!("{nanos}ns")),
+            ..WhyQuery::default()
         };
-        let command = format!("why lesson.toml {selection}");
-        let output = folder.edgelag(command.trim_end()).run().exits(0).stdout();
-        let text = output.split_whitespace().collect::<Vec<_>>().join(" ");
+        let trial = RecordedTrial::find(&scenario, &query).unwrap();
+        let steps = Narrative::new(trial.case, &trial.examples()[0]).steps;
 
         // The end of the partition in lesson 11 is a setting.
-        let mut times = moments(lesson).into_iter().filter(|time| *time != "150 s");
-        for &fact in facts {
-            let fact = match fact.split_once('@') {
-                Some((before, after)) => format!("{before}{}{after}", times.next().unwrap()),
-                None => fact.to_owned(),
-            };
-            assert!(text.contains(&fact), "lesson {number}: `{fact}` in: {text}");
+        for moment in moments(lesson).into_iter().filter(|time| *time != "150 s") {
+            let is_told = steps
+                .iter()
+                .any(|step| format!("{:.3} s", step.at.as_secs_f64()) == moment);
+            assert!(is_told, "{}: {moment} isn't in {steps:#?}", lesson.name);
         }
     }
 }
@@ -249,7 +150,7 @@ fn diagram(lesson: &Lesson) -> Option<String> {
 #[ignore = "slow"]
 fn the_map_explains_the_stale_read_of_each_lesson() {
     for (number, lesson) in (1..).zip(lessons()) {
-        let has_stale_read = EXPLAINED.iter().any(|(other, _)| *other == number);
+        let has_stale_read = EXPLAINED.contains(&number);
         assert_eq!(diagram(lesson).is_some(), has_stale_read, "{}", lesson.name);
     }
 

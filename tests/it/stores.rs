@@ -57,7 +57,10 @@ fn wrong_clock(error: &str) -> String {
         at = ['n1', 'n2', 'n3']
         per_location = true
         arrivals.poisson = '1/s'
-        steps = [{{ write = 'db' }}, {{ read = 'db', at = 'n2', after = '10ms' }}]
+        steps = [
+            {{ write = 'db', session = 'app' }},
+            {{ read = 'db', session = 'app', at = 'n2', after = '10ms' }},
+        ]
         sessions.users = 1
         [fault.f]
         what.clock = {{ at = 'n1', {error} }}
@@ -193,7 +196,7 @@ fn the_fix_for_a_wrong_clock_is_a_hybrid_one() {
     assert_eq!(fixes.json["reads"][0]["cause"], "wrong_clock");
     assert_says(
         &fixes.json["reads"][0].to_string(),
-        "a wrong clock had given it the later timestamp",
+        "a wrong clock gave the old value a later timestamp",
     );
     fixes.assert_best("hybrid clocks");
     assert!(fixes.remaining("hybrid clocks", "lost_writes") < 0.01);
@@ -244,7 +247,7 @@ fn the_fix_for_reads_of_the_past_is_the_present() {
     let fixes = Fixes::with_options(&text, "--trials 4");
     assert_says(
         &fixes.json["reads"][0].to_string(),
-        "Reads ask for the state as of 10 s ago.",
+        "reads use an old snapshot",
     );
     assert!(fixes.remaining("no historical reads", "stale_rate") == 0.0);
 }
@@ -349,12 +352,12 @@ fn a_later_change_with_an_earlier_stamp_overwrites_nothing() {
 #[test]
 #[ignore = "slow"]
 fn the_fix_for_overwriting_changes_is_to_compare_versions() {
-    let fixes = Fixes::with_options(OVERWRITING, "--trials 12");
+    let fixes = Fixes::with_options(OVERWRITING, "--trials 12 --count 2");
 
-    assert_eq!(fixes.json["reads"][0]["cause"], "overwritten");
+    assert_eq!(fixes.json["reads"][1]["cause"], "overwritten");
     assert_says(
-        &fixes.json["reads"][0].to_string(),
-        "because that older change arrived later",
+        &fixes.json["reads"][1].to_string(),
+        "goes back to an older write",
     );
     fixes.assert_best("compare versions");
 }
@@ -391,34 +394,26 @@ fn promotion(replicas: &str) -> String {
 #[ignore = "slow"]
 fn the_story_of_a_write_that_a_promotion_loses() {
     let text = promotion("['p', 's', 't']");
-    let promoted = "The backup in s was promoted at 40.000 s, replacing the primary in p.";
-
-    let at_p = said(&text, "why", "--at 89.876s --location p");
-    assert_says(&at_p, "(write lost in a promotion)");
-    assert_says(&at_p, promoted);
-    assert_says(
-        &at_p,
-        "The replica in p had version 1, but went back to version 0 at 40.000 s, because of the \
-         promotion.",
-    );
-
-    let at_s = said(&text, "why", "--at 37.98s --location s");
-    assert_says(&at_s, promoted);
-    assert_says(
-        &at_s,
-        "The replica in s never had version 3. A later write, version 4, reached s",
-    );
+    let story = said(&text, "why", "--at 89.876s --location p");
+    for sentence in [
+        "a failover loses the write",
+        "533 ms Replica in p goes down",
+        "10.5 s Replica in p drops the write after a failover",
+        "10.5 s Replica in s becomes the primary",
+    ] {
+        assert_says(&story, sentence);
+    }
 }
 
 /// A write that a backup has acknowledged survives the promotion of the only backup. With two
-/// backups and equal lags, both have it.
+/// backups and equal lags, both have it. But more writes fail, so the fix isn't called best.
 #[test]
 #[ignore = "slow"]
 fn the_fix_for_lost_writes_is_to_wait_for_a_backup() {
     for replicas in ["['p', 's']", "['p', 's', 't']"] {
         let fixes = Fixes::with_options(&promotion(replicas), "--trials 8");
 
-        fixes.assert_best("wait for one backup");
+        assert_eq!(fixes.get("wait for one backup")["is_best"], false);
         assert!(fixes.value("wait for one backup", "lost_writes") == 0.0);
     }
 }
@@ -467,9 +462,7 @@ fn a_write_that_is_received_but_not_applied() {
     let fixes = Fixes::with_options(&read_backs(policy), "--namespace db --trials 4");
 
     let story = fixes.json["reads"][0].to_string();
-    assert_says(&story, "The replica in s received version");
-    assert_says(&story, "but did not apply it until");
-    assert_says(&story, "Reads go to a random backup.");
+    assert_says(&story, "Replica in s logs the write without applying it");
     assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
 
@@ -500,7 +493,11 @@ fn the_fix_for_a_split_brain_is_to_fence() {
             &format!("--location s --at {second}s --trials 4"),
         )
     });
-    assert!(stories.any(|story| story.contains("The write was sent to the old primary in p")));
+    assert!(stories.any(|story| {
+        story
+            .split_once("s becomes the primary")
+            .is_some_and(|(_, later)| later.contains("Writer in p writes"))
+    }));
 }
 
 /// The rows of a history. Writes end with the response to their client or with their commit.

@@ -48,7 +48,7 @@ pub struct WhyArgs {
     /// Select one typical stale read for each cause
     #[arg(long, conflicts_with = "at")]
     pub(crate) each_cause: bool,
-    /// Number of reads to explain: the stalest one, a typical one, and one for each other
+    /// Number of reads to explain: a typical one, the stalest one, and one for each other
     /// cause [default: 1, or all with --each-cause]
     #[arg(
         long,

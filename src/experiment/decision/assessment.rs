@@ -20,6 +20,8 @@ pub struct Assessment {
     pub trials: u32,
     /// The rounds that the budget allows, given what the trials really cost.
     pub rounds: Rounds,
+    /// The fraction of the default budget that the trials took.
+    pub budgets_spent: f64,
     /// One check for each threshold, in the order of [`Case::thresholds`].
     pub checks: Vec<Check>,
     /// The value of the objective, if the case has one. Of several namespaces or locations, it is
@@ -70,6 +72,7 @@ impl Assessment {
             case: case.label.clone(),
             trials: outcome.trials.len() as u32,
             rounds: case.rounds.limited_to(outcome.affordable()),
+            budgets_spent: outcome.trials.len() as f64 / outcome.affordable(),
             checks: Vec::new(),
             objective: None,
             objective_definition: case.objective.clone(),

@@ -25,9 +25,6 @@ pub struct Explanation {
     pub(crate) pick: SelectedRead,
     /// The reconstructed events.
     pub facts: ReadHistory,
-    /// What the same read would have returned at each other location with readers. Empty if there
-    /// is none, or if this was not simulated.
-    pub(crate) elsewhere: Vec<HypotheticalRead>,
 }
 
 impl Explanation {
@@ -44,12 +41,15 @@ impl Explanation {
         Explanation {
             pick,
             facts: ReadHistory::new(context.case, context.single_case, history, read, steps),
-            elsewhere: probe_other_locations(context, read),
         }
     }
 }
 
-fn probe_other_locations(context: &TrialContext, read: &Record) -> Vec<HypotheticalRead> {
+/// Repeats the trial to learn what a read would have returned at every other location.
+pub(crate) fn probe_other_locations(
+    context: &TrialContext,
+    read: &Record,
+) -> Vec<HypotheticalRead> {
     let namespace = &context.case.namespaces[read.namespace];
     let mut others = namespace.visibility.readers.clone();
     others.retain(|&reader| reader != read.location);

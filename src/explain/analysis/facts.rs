@@ -3,15 +3,15 @@
 
 use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::Snapshot;
-use edgelag_model::case::{Case, Namespace};
-use edgelag_scenario::{SingleCase, quoted};
+use edgelag_model::case::Case;
+use edgelag_scenario::SingleCase;
 use edgelag_sim::oracle::{Cause, ResponseSource};
-use edgelag_sim::{History, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{History, Record, Step, StepKind};
 
-use super::holdings::{Miss, ReplicaReceipt};
 use super::missed_write::{MissedWrite, RequiredReplies, keep_first};
 use super::numbers::VersionNumbers;
 use super::routing::ServingLocation;
+use super::timeline::{Holding, KeyTimeline, NodeId};
 use super::value_path::{ServedValue, ValuePath};
 
 /// The reconstructed events.
@@ -20,8 +20,6 @@ pub struct ReadHistory {
     /// The read, or the get of an update.
     pub read: Record,
     pub key_name: String,
-    /// The trace id of the read.
-    pub(crate) trace_id: RequestTrace,
     pub(crate) served: ServingLocation,
     /// The source of the response: cache, fetch or coalesced fetch.
     pub(crate) source: ResponseSource,
@@ -37,49 +35,54 @@ pub struct ReadHistory {
     pub missed: MissedWrite,
     /// The newest version that was committed when the read started.
     pub(crate) newest: Version,
-    /// For each replica, when it received the missed write or a newer one.
-    pub(crate) holders: Vec<ReplicaReceipt>,
+    /// The replicas that may store the key.
+    pub(crate) replicas: Vec<NodeId>,
     /// The path of the value from the replicas to the read.
     pub value_path: ValuePath,
     /// The first later read of the key at the same location that returned the missed write or a
     /// newer one.
     pub(crate) later_read: Option<Record>,
-    /// The trace of the key.
-    pub(crate) steps: Vec<Step>,
+    pub(crate) timeline: KeyTimeline,
     /// The numbers by which the story calls the versions.
     pub numbers: VersionNumbers,
-    /// A setting of the policy that decides what reads return, and that the trace does not show.
-    pub(crate) read_rule: Option<ReadRule>,
 }
 
-/// How a policy serves reads.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ReadRule {
-    /// With the state of this long ago.
-    Past(Duration),
-    /// At a random replica.
-    RandomReplica,
-    /// At a random backup.
-    RandomBackup,
-}
-
-impl ReadRule {
-    fn new(namespace: &Namespace, single_case: &SingleCase) -> Option<ReadRule> {
-        let policy = format!("namespace.{}.replication", quoted(&namespace.name));
-        if let Some(age) = single_case.read(&format!("{policy}.consensus.reads.past")) {
-            return Some(ReadRule::Past(age));
-        }
-
-        let read_from: String = single_case.read(&format!("{policy}.primary-backup.read_from"))?;
-        match read_from.as_str() {
-            "random" => Some(ReadRule::RandomReplica),
-            "random-backup" => Some(ReadRule::RandomBackup),
-            _ => None,
-        }
-    }
+/// The missed version, with the order in which to compare it.
+#[derive(Clone, Copy)]
+struct Miss<'a> {
+    numbers: &'a VersionNumbers,
+    version: Version,
 }
 
 impl ReadHistory {
+    /// Yields a node's copies of the missed write and of newer ones.
+    pub(crate) fn new_values_at(&self, node: NodeId) -> impl Iterator<Item = &Holding> {
+        self.timeline.nodes[&node]
+            .holdings
+            .iter()
+            .filter(|held| self.is_seen_by(held.version))
+    }
+
+    /// Returns true if the missed write, or a newer one, reached every replica.
+    pub(super) fn is_fully_replicated(&self) -> bool {
+        self.replicas
+            .iter()
+            .all(|&replica| self.new_values_at(replica).next().is_some())
+    }
+
+    /// Returns the last time before the response that a replica went back to an old value, as what
+    /// it held before and after.
+    pub(crate) fn setback_at(&self, replica: NodeId) -> Option<&[Holding; 2]> {
+        self.timeline.nodes[&replica]
+            .holdings
+            .array_windows()
+            .rfind(|[before, after]| {
+                self.is_seen_by(before.version)
+                    && !self.is_seen_by(after.version)
+                    && after.since <= self.read.ended()
+            })
+    }
+
     /// Whether a read that returns this version does not miss the write.
     pub(crate) fn is_seen_by(&self, returned: Version) -> bool {
         self.numbers.sees(returned, self.missed.record.version())
@@ -112,9 +115,10 @@ impl ReadHistory {
         let required = RequiredReplies::new(namespace, single_case);
         let of_key = history.of_key(read.namespace, read.key);
 
+        let timeline = KeyTimeline::new(namespace, steps);
         let value = find_served_value(read, steps);
         let served = ServingLocation::new(read, value.request, steps);
-        let mut value_path = ValuePath::new(namespace, &served, value, steps);
+        let mut value_path = ValuePath::new(namespace, &served, value, steps, &timeline);
         keep_first(
             &mut value_path.responses,
             |response| response.replica,
@@ -128,13 +132,17 @@ impl ReadHistory {
         let miss = Miss {
             numbers: &numbers,
             version: missed.record.version(),
-            read_at: value.snapshot.read_at,
         };
+        let placement = &namespace.placement;
+        let replicas = placement
+            .replicas()
+            .filter(|&replica| namespace.policy.may_store(replica, read.key, placement))
+            .map(|replica| NodeId::replica(namespace, replica));
 
         ReadHistory {
             read: *read,
             key_name: case.key_name(read.namespace, read.key),
-            trace_id: value.request,
+
             served,
             source: value.source,
             snapshot: value.snapshot,
@@ -143,12 +151,11 @@ impl ReadHistory {
             overdue: read.overdue().expect("the read is stale"),
             missed,
             newest: newest_before(read, behind, &of_key, miss),
-            holders: receipts(namespace, read, miss, steps),
+            replicas: replicas.collect(),
             value_path,
             later_read: first_later_read(read, &of_key, miss),
-            steps: steps.to_vec(),
+            timeline,
             numbers,
-            read_rule: ReadRule::new(namespace, single_case),
         }
     }
 }
@@ -211,19 +218,4 @@ fn first_later_read(read: &Record, of_key: &[&Record], miss: Miss) -> Option<Rec
         .filter(|record| miss.numbers.sees(record.version(), miss.version))
         .min_by_key(|record| record.begun)
         .map(|&&record| record)
-}
-
-/// What became of the missed version at each replica that may store the key of a read.
-fn receipts(
-    namespace: &Namespace,
-    read: &Record,
-    miss: Miss,
-    steps: &[Step],
-) -> Vec<ReplicaReceipt> {
-    let placement = &namespace.placement;
-    placement
-        .replicas()
-        .filter(|&replica| namespace.policy.may_store(replica, read.key, placement))
-        .map(|replica| ReplicaReceipt::new(replica, placement.at[replica], miss, steps))
-        .collect()
 }

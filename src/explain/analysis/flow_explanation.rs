@@ -64,6 +64,21 @@ pub(super) struct Evidence<'a> {
     pub(super) until: Time,
 }
 
+impl Evidence<'_> {
+    /// Repeats the trial to find out why a stale read missed the write with this commit time.
+    pub(super) fn trace_miss(&self, read: &Record, committed: Time) -> ReadHistory {
+        let traced = trace_key_until(self.case, self.trial, read.namespace, read.key, self.until);
+        ReadHistory::for_missed(
+            self.case,
+            self.single_case,
+            self.history,
+            read,
+            committed,
+            &traced.trace.steps,
+        )
+    }
+}
+
 /// The writes to a key among which the first to commit is decisive.
 #[derive(Clone, Copy)]
 enum Candidates<'a> {
@@ -217,15 +232,6 @@ impl StepFacts {
             return;
         }
 
-        let Evidence { case, trial, .. } = evidence;
-        let traced = trace_key_until(case, trial, read.namespace, read.key, evidence.until);
-        self.stale = Some(ReadHistory::for_missed(
-            case,
-            evidence.single_case,
-            evidence.history,
-            read,
-            write.committed,
-            &traced.trace.steps,
-        ));
+        self.stale = Some(evidence.trace_miss(read, write.committed));
     }
 }

@@ -6,7 +6,7 @@ use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::{Ack, Message, PolicyKind, ReplicationSpec};
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_sim::{Payload, Record, RequestTrace, Step, StepKind};
+use edgelag_sim::{Payload, Record, RequestTrace, Step, StepKind, Tier};
 
 use super::numbers::VersionNumbers;
 use super::value_path::ValuePath;
@@ -21,11 +21,13 @@ pub struct MissedWrite {
     pub(crate) coordinator: LocationIx,
     /// The time of commit.
     pub committed: Time,
-    /// The purges to the caches that answered the read: destination and time of arrival; `None` if
+    /// The purges to the caches that answered the read: tier and time of arrival; `None` if
     /// dropped.
-    pub(crate) purges: Vec<(LocationIx, Option<Time>)>,
+    pub(crate) purges: Vec<(Tier, Option<Time>)>,
     /// The locations whose acknowledgments the coordinator had received at the commit, in order.
     pub(crate) acknowledged: Vec<LocationIx>,
+    /// The locations to which a network fault dropped one of its messages.
+    pub(crate) unreachable: BTreeSet<LocationIx>,
 }
 
 /// The number of replies that an operation waits for, if fixed. Further replies at the same instant
@@ -111,7 +113,17 @@ impl MissedWrite {
         });
         let (trace_id, coordinator) = issued.expect("a committed write was issued");
 
+        let dropped = steps.iter().filter_map(|step| match step.what {
+            StepKind::Lost {
+                trace_id: request,
+                to,
+                ..
+            } if request == trace_id => Some(to),
+            _ => None,
+        });
+
         MissedWrite {
+            unreachable: dropped.collect(),
             record,
             trace_id,
             coordinator,
@@ -158,8 +170,8 @@ impl MissedWrite {
             };
 
             let entry = path.entry(tier);
-            if trace_id == self.trace_id && entry.is_some_and(|entry| entry.at == to) {
-                self.purges.push((to, arrives));
+            if trace_id == self.trace_id && entry.is_some_and(|entry| entry.cache.location == to) {
+                self.purges.push((tier, arrives));
             }
         }
     }

@@ -1,46 +1,43 @@
-//! Explains stale reads and failed flows: selects some of one trial, and reconstructs what happened
-//! to each.
-//!
-//! [`RecordedTrial`] is the way in. Each file uses only those before it:
-//!
-//! 1. One read: `selection`, `routing`, `local`, `value_path`, `numbers`, `missed_write`,
-//!    `holdings`, `facts`, `explanation`, `typical_read`, `failed_read`. One flow:
-//!    `flow_selection`, `flow_explanation`, `typical_flow`.
-//! 2. The whole: `error`, `query`, `recorded_trial`.
+//! Picks examples from one trial, and reconstructs what happened to each. Start at
+//! [`RecordedTrial`].
 
 mod error;
+mod example;
 mod explanation;
 mod facts;
 mod failed_read;
 mod flow_explanation;
 mod flow_selection;
-mod holdings;
+mod headline;
+mod lost_update;
 mod missed_write;
 mod numbers;
 mod query;
 mod recorded_trial;
 mod routing;
 mod selection;
-mod typical_flow;
+mod timeline;
+mod typical_failure;
 mod typical_read;
 mod value_path;
 
 pub use error::{NameKind, WhyError};
+pub use example::Example;
+pub(crate) use explanation::probe_other_locations;
 pub use explanation::{Explanation, TrialContext};
 pub(crate) use facts::ReadHistory;
-pub(crate) use facts::ReadRule;
 pub(crate) use failed_read::{ActiveFault, FailedRead};
 pub use flow_explanation::FlowExplanation;
 pub(crate) use flow_explanation::{DecisiveWrite, StepFacts};
-pub(crate) use holdings::{ReplicaReceipt, Setback, holdings};
-pub(crate) use missed_write::MissedWrite;
-pub(crate) use numbers::VersionNumbers;
+pub(crate) use headline::{leads_with_lost_updates, measures_lost_updates, measures_old_values};
+pub(crate) use lost_update::{LostUpdate, Overwrite};
 pub use query::WhyQuery;
 pub(crate) use recorded_trial::Finding;
 pub use recorded_trial::{RecordedTrial, check_recordable};
 pub(crate) use routing::{Redirection, RedirectionReason};
-pub use selection::{ReadSelector, Reason, SelectedRead, Selection, pick};
-pub(crate) use typical_flow::{FailingTrial, TypicalFlow};
+pub use selection::{ReadSelector, Reason, SelectedRead, Selection, pick, pick_typical};
+pub(crate) use timeline::Removal;
+pub use timeline::{Holding, KeyTimeline, NodeHistory, NodeId};
+pub(crate) use typical_failure::FailingTrial;
 pub use typical_read::StaleKey;
-pub(crate) use typical_read::TypicalRead;
-pub(crate) use value_path::{CacheEntry, ReplicaResponse, Reply};
+pub(crate) use value_path::CacheEntry;

@@ -59,24 +59,6 @@ impl VersionNumbers {
     pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
         (self.of(returned), returned) >= (self.of(written), written)
     }
-
-    /// What the version with this number is called in a history.
-    ///
-    /// # Panics
-    /// Clocks order the writes, and no version has this number.
-    pub fn in_history(&self, number: u32) -> u32 {
-        if self.ordinals.is_empty() || number == 0 {
-            return number;
-        }
-        self.ordinals[number as usize - 1].number()
-    }
-
-    /// If replicas discard a version: the number of the older version with a later time stamp.
-    pub(crate) fn superseding(&self, version: Version) -> Option<u32> {
-        let number = *self.by_stamp.get(&version.number())?;
-        let stamp = self.ordinals[number as usize - 1].superseded_by()?;
-        self.by_stamp.get(&stamp).copied()
-    }
 }
 
 /// Whether clocks order the writes of a namespace, or of the one from which they come.

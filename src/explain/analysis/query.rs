@@ -12,7 +12,7 @@ use super::error::{NameKind, WhyError};
 use super::selection::ReadSelector;
 
 /// Which stale reads or failed flows to explain. The default is a typical failed flow in the first
-/// trial of the first case that has any, or else the most overdue stale read. Fixes are tested
+/// trial of the first case that has any, or else a lost update or stale read. Fixes are tested
 /// for the client of the first flow, or for the namespace of the first read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WhyQuery {
@@ -32,7 +32,7 @@ pub struct WhyQuery {
     /// The start of the read, in the trial (`322.5s`) or as written in the trace. If no read
     /// started then, the nearest stale one is explained.
     pub at: Option<String>,
-    /// Selects one typical read for each cause, instead of the most overdue read, a typical one,
+    /// Selects one typical read for each cause, instead of a typical read, the most overdue one,
     /// and one for each other cause.
     pub each_cause: bool,
     /// How many of the selected reads are explained; by default one, or all with `each_cause`.

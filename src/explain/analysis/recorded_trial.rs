@@ -9,10 +9,13 @@ use edgelag_sim::counters::{FaultPeriod, FlowTally, Segmented};
 use edgelag_sim::{History, Record, record_trial};
 
 use super::error::WhyError;
+use super::example::Example;
 use super::explanation::{Explanation, TrialContext};
 use super::failed_read::FailedRead;
 use super::flow_explanation::{Evidence, FlowExplanation};
 use super::flow_selection::{SelectedFlow, most_failed, pick_flows};
+use super::headline::watched_namespaces;
+use super::lost_update::Overwrite;
 use super::query::WhyQuery;
 use super::selection::{ReadSelector, SelectedRead, Selection, pick};
 
@@ -27,6 +30,8 @@ pub struct RecordedTrial<'a> {
     pub position: usize,
     /// The fingerprint of the trial, to compare it with that of an earlier run.
     pub fingerprint: u64,
+    /// The events that the trial handled, which measure its cost.
+    pub events: u64,
     /// What the query selects.
     pub(crate) finding: Finding,
     /// One of the selected reads that failed, if any did.
@@ -44,6 +49,7 @@ pub struct RecordedTrial<'a> {
 pub(crate) enum Finding {
     /// Failed flows of one client; at least one.
     FailedFlows(Vec<SelectedFlow>),
+    LostUpdate(Box<Overwrite>),
     /// Stale reads; at least one.
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is fresh.
@@ -76,7 +82,9 @@ impl<'a> RecordedTrial<'a> {
         for position in positions.skip(1) {
             match recorded.finding {
                 Finding::FailedFlows(_) => break,
-                Finding::Stale(_) => first_stale = first_stale.or(Some(recorded.position)),
+                Finding::Stale(_) | Finding::LostUpdate(_) => {
+                    first_stale = first_stale.or(Some(recorded.position));
+                }
                 _ => {}
             }
             let has_flows = !scenario.cases[position].flows.is_empty();
@@ -131,7 +139,15 @@ impl<'a> RecordedTrial<'a> {
         }
 
         let client = named_flow.or_else(|| most_failed(&flows));
+        let find_headline = || {
+            if query.asks_for_flows() && named_flow.is_none() {
+                find_headline(case, &history)
+            } else {
+                None
+            }
+        };
         let mut finding = find_flows(&history, client, &selector)
+            .or_else(find_headline)
             .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
 
         let usual_count = if query.each_cause { usize::MAX } else { 1 };
@@ -146,6 +162,7 @@ impl<'a> RecordedTrial<'a> {
             case,
             position,
             fingerprint: observations.fingerprint,
+            events: observations.events,
             finding,
             failed,
             flows,
@@ -165,22 +182,8 @@ impl<'a> RecordedTrial<'a> {
         }
     }
 
-    /// The story of each selected stale read. Each repeats the trial for its key.
-    pub(crate) fn explain(&self, context: &TrialContext) -> Vec<Explanation> {
-        let Finding::Stale(picks) = &self.finding else {
-            return Vec::new();
-        };
-        picks
-            .iter()
-            .map(|&pick| Explanation::new(context, &self.history, pick))
-            .collect()
-    }
-
-    /// The story of each selected failed flow. Each repeats the trial if one of its reads is stale.
-    pub fn explain_flows(&self) -> Vec<FlowExplanation> {
-        let Finding::FailedFlows(picks) = &self.finding else {
-            return Vec::new();
-        };
+    /// Explains what the query selected. Each example with a stale read repeats the trial.
+    pub fn examples(&self) -> Vec<Example> {
         let evidence = Evidence {
             case: self.case,
             single_case: &self.single_case,
@@ -189,11 +192,23 @@ impl<'a> RecordedTrial<'a> {
             faults: &self.faults,
             until: Time::NEVER,
         };
-        picks
-            .iter()
-            .cloned()
-            .map(|pick| FlowExplanation::new(evidence, pick))
-            .collect()
+        let of_flow = |pick| Example::FailedFlow(Box::new(FlowExplanation::new(evidence, pick)));
+        let of_read = |&pick| {
+            Example::StaleRead(Box::new(Explanation::new(
+                &self.context(),
+                &self.history,
+                pick,
+            )))
+        };
+
+        match &self.finding {
+            Finding::FailedFlows(picks) => picks.iter().cloned().map(of_flow).collect(),
+            Finding::LostUpdate(overwrite) => {
+                vec![Example::LostUpdate(Box::new(overwrite.explain(evidence)))]
+            }
+            Finding::Stale(picks) => picks.iter().map(of_read).collect(),
+            Finding::Fresh { .. } | Finding::Failed | Finding::NoneStale { .. } => Vec::new(),
+        }
     }
 }
 
@@ -240,6 +255,25 @@ fn find_flows(
         return None;
     }
     Some(Finding::FailedFlows(picks))
+}
+
+/// Finds a lost update or a namespace's stale reads, if the scenario is about one of those.
+fn find_headline(case: &Case, history: &History) -> Option<Finding> {
+    if let Some(overwrite) = Overwrite::pick(case, history) {
+        return Some(Finding::LostUpdate(Box::new(overwrite)));
+    }
+    watched_namespaces(case)
+        .map(|index| {
+            find_reads(
+                history,
+                &ReadSelector {
+                    namespace: Some(index),
+                    ..ReadSelector::default()
+                },
+                None,
+            )
+        })
+        .find(|finding| matches!(finding, Finding::Stale(_)))
 }
 
 fn find_reads(history: &History, selector: &ReadSelector, failed: Option<&FailedRead>) -> Finding {

@@ -20,7 +20,7 @@ pub struct ReadSelector {
     /// Reads that started less than this later also match, because a trace may contain whole
     /// seconds only.
     pub resolution: Duration,
-    /// One typical read for each cause, instead of the most overdue one, a typical one and one for
+    /// One typical read for each cause, instead of a typical one, the most overdue one and one for
     /// each other cause.
     pub each_cause: bool,
 }
@@ -30,12 +30,9 @@ pub struct ReadSelector {
 pub enum Reason {
     /// The most overdue read.
     Worst,
-    /// The read with the median age of staleness.
+    /// See [`pick_typical`].
     Typical,
-    /// A read of one key that is typical in its age of staleness, and in when its value was
-    /// fetched.
-    TypicalOfKey,
-    /// The read with the median age of staleness among those with this cause.
+    /// The same among the reads with this cause.
     OfCause(Cause),
     /// Selected by its time.
     Chosen,
@@ -52,8 +49,6 @@ pub struct SelectedRead {
     pub reason: Reason,
     /// The number of stale reads that it was selected from; of a sample, those that it stands for.
     pub among: u64,
-    /// Whether these are only the reads of a location, a namespace or a key.
-    pub is_part: bool,
 }
 
 /// The result of the selection.
@@ -70,16 +65,17 @@ pub enum Selection {
 /// The tolerance for a requested time, which covers the rounding of printed times.
 pub(super) const TIME_TOLERANCE: Duration = Duration::from_nanos(500_000);
 
-impl ReadSelector {
-    fn selected(&self, record: usize, reason: Reason, among: &[StaleRecord]) -> SelectedRead {
+impl SelectedRead {
+    fn new(record: usize, reason: Reason, among: &[StaleRecord]) -> SelectedRead {
         SelectedRead {
             record,
             reason,
             among: total_weight(among),
-            is_part: self.namespace.is_some() || self.location.is_some() || self.key.is_some(),
         }
     }
+}
 
+impl ReadSelector {
     /// The answered reads that it covers, with their positions in the history.
     fn matching<'h>(&self, history: &'h History) -> impl Iterator<Item = (usize, &'h Record)> {
         history
@@ -159,46 +155,61 @@ pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
     selection.unwrap_or_else(|| Selection::Nothing(selector.matching(history).count()))
 }
 
-/// Selects a typical stale read from the history of one key. `fetched` gives the time at which the
-/// value of a read left the replicas.
+/// Picks a stale read that illustrates the headline, or returns `None` if no read is stale.
 ///
-/// Its chart shows two times: from the fetch to the commit, and from the commit to the read. The
-/// median of the second alone can be an extreme of the first.
-pub(super) fn pick_typical(
+/// The candidates have the main cause, and their staleness lies between the quartiles. The one
+/// with the lowest `penalty` wins, so each caller can prefer what its picture shows best.
+pub fn pick_typical<P: Ord>(
     history: &History,
-    fetched: impl Fn(&Record) -> Time,
+    penalty: impl Fn(&Record) -> P,
 ) -> Option<SelectedRead> {
-    let selector = ReadSelector::default();
-    let stale = stale_records(history, &selector);
-
-    let mut candidates = middle_half(&stale);
-    candidates.sort_by_cached_key(|candidate| {
-        let read = &history.records[candidate.record];
-        let committed = read.begun.earlier_by(candidate.overdue);
-        committed.since(fetched(read))
-    });
-
-    let typical = candidates.get(candidates.len() / 2)?;
-    Some(selector.selected(typical.record, Reason::TypicalOfKey, &stale))
+    let stale = stale_records(history, &ReadSelector::default());
+    let (_, reads) = by_cause(history, &stale).into_iter().next()?;
+    Some(SelectedRead::new(
+        typical(history, &reads, penalty),
+        Reason::Typical,
+        &stale,
+    ))
 }
 
-/// Of sorted reads, those at every fifth percentile between the quartiles, by weight.
-fn middle_half(reads: &[StaleRecord]) -> Vec<&StaleRecord> {
-    let total = total_weight(reads);
-    let mut percentiles = (25..=75_u64).step_by(5).peekable();
-
-    let mut found = Vec::new();
-    let mut sum = 0;
-    for read in reads {
-        sum += read.weight;
-        while percentiles
-            .next_if(|percent| percent * total <= 100 * sum)
-            .is_some()
-        {
-            found.push(read);
+/// Groups sorted reads by cause. As in a summary, lost writes come first, then frequent causes.
+fn by_cause(history: &History, stale: &[StaleRecord]) -> Vec<(Cause, Vec<StaleRecord>)> {
+    let mut groups = Vec::new();
+    for cause in Cause::ALL {
+        let mut reads = stale.to_vec();
+        reads.retain(|read| history.records[read.record].cause() == Some(cause));
+        if !reads.is_empty() {
+            groups.push((cause, reads));
         }
     }
-    found
+    groups.sort_by_cached_key(|(cause, reads)| Reverse((cause.is_loss(), total_weight(reads))));
+    groups
+}
+
+/// Returns the history position of the best read between the quartiles. Ties go to the median.
+fn typical<P: Ord>(
+    history: &History,
+    sorted: &[StaleRecord],
+    penalty: impl Fn(&Record) -> P,
+) -> usize {
+    let total = u128::from(total_weight(sorted));
+    let mut percentiles = (25..=75_u128).peekable();
+
+    let mut candidates = Vec::new();
+    let mut sum = 0;
+    for read in sorted {
+        sum += u128::from(read.weight);
+        while let Some(percent) = percentiles.next_if(|percent| percent * total <= 100 * sum) {
+            candidates.push((
+                penalty(&history.records[read.record]),
+                percent.abs_diff(50),
+                read.record,
+            ));
+        }
+    }
+
+    let (_, _, record) = candidates.into_iter().min().expect("there is a stale read");
+    record
 }
 
 /// The stale read that began at a time, or else the fresh one, or else the nearest stale read.
@@ -237,9 +248,9 @@ fn select_by_time(
     } else {
         Reason::Nearest
     };
-    Some(Selection::Stale(vec![
-        selector.selected(record, reason, stale),
-    ]))
+    Some(Selection::Stale(vec![SelectedRead::new(
+        record, reason, stale,
+    )]))
 }
 
 /// Selects from stale reads, which are sorted and not empty.
@@ -248,54 +259,27 @@ fn select_stale(
     stale: &[StaleRecord],
     selector: &ReadSelector,
 ) -> Vec<SelectedRead> {
-    let mut picks = Vec::new();
-
-    if !selector.each_cause {
-        // The first of several equally overdue reads.
-        let longest = stale[stale.len() - 1].overdue;
-        let worst = stale[stale.partition_point(|read| read.overdue < longest)].record;
-        picks.push(selector.selected(worst, Reason::Worst, stale));
-
-        if median(stale) != worst {
-            picks.push(selector.selected(median(stale), Reason::Typical, stale));
-        }
-
-        // A sample hardly ever has the most overdue of all reads.
-        if history.is_weighted() {
-            picks.reverse();
-        }
-    }
-
-    let mut causes = Cause::ALL;
+    // A read that missed only one write makes the simplest story.
+    let of_cause = |(cause, reads): (Cause, Vec<StaleRecord>)| {
+        SelectedRead::new(
+            typical(history, &reads, |read| read.behind() > 1),
+            Reason::OfCause(cause),
+            &reads,
+        )
+    };
+    let mut picks: Vec<SelectedRead> = by_cause(history, stale).into_iter().map(of_cause).collect();
     if selector.each_cause {
-        // The first read decides which fixes are tested.
-        causes.sort_by_cached_key(|&cause| {
-            let has_cause =
-                |read: &&StaleRecord| history.records[read.record].cause() == Some(cause);
-            Reverse(total_weight(stale.iter().filter(has_cause)))
-        });
+        return picks;
     }
+    picks[0] = SelectedRead::new(picks[0].record, Reason::Typical, stale);
 
-    for cause in causes {
-        let has_cause = |record: usize| history.records[record].cause() == Some(cause);
-        if picks.iter().any(|pick| has_cause(pick.record)) {
-            continue;
-        }
-
-        let mut with_cause = stale.to_vec();
-        with_cause.retain(|read| has_cause(read.record));
-        if !with_cause.is_empty() {
-            let reason = Reason::OfCause(cause);
-            picks.push(selector.selected(median(&with_cause), reason, &with_cause));
-        }
+    // The first of several equally overdue reads.
+    let longest = stale[stale.len() - 1].overdue;
+    let worst = stale[stale.partition_point(|read| read.overdue < longest)].record;
+    if picks.iter().all(|pick| pick.record != worst) {
+        picks.insert(1, SelectedRead::new(worst, Reason::Worst, stale));
     }
     picks
-}
-
-/// The position in the history of the lower median of sorted reads.
-fn median(reads: &[StaleRecord]) -> usize {
-    let position = weighted_median(reads.iter().map(|read| read.weight));
-    reads[position].record
 }
 
 fn total_weight<'a>(reads: impl IntoIterator<Item = &'a StaleRecord>) -> u64 {
@@ -343,6 +327,7 @@ mod tests {
             location: LocationIx(0),
             key: KeyId(0),
             kind: OpKind::Read,
+            is_part_of_update: false,
             measured: true,
             begun: at(begun),
             state: RecordState::Read {
@@ -382,15 +367,13 @@ mod tests {
         }
     }
 
-    /// The reads are overdue by 5, 30, 50 and 50 ms. The worst is the first of the last two, and
-    /// the lower median is
-    /// 30. The remaining cause is the lagging replica.
+    /// The cache's reads are overdue by 30, 50, and 50 ms, so their median is also the worst.
     #[test]
-    fn picks_the_worst_read_a_typical_one_and_one_of_each_other_cause() {
+    fn picks_a_typical_read_of_each_cause() {
         let replica = (4, Reason::OfCause(Cause::ReplicaBehind));
         assert_eq!(
             picked(&ReadSelector::default()),
-            [(1, Reason::Worst), (0, Reason::Typical), replica]
+            [(1, Reason::Typical), replica]
         );
         let each = ReadSelector {
             each_cause: true,
@@ -419,7 +402,11 @@ mod tests {
             .map(|pick| (pick.record, pick.reason, pick.among));
         assert_eq!(
             picks.collect::<Vec<_>>(),
-            [(4, Reason::Typical, 102), (3, Reason::Worst, 102)]
+            [
+                (4, Reason::Typical, 102),
+                (3, Reason::Worst, 102),
+                (0, Reason::OfCause(Cause::EdgeCache), 2)
+            ]
         );
     }
 

@@ -36,7 +36,7 @@ pub struct TypicalRead {
     pub case: usize,
     /// The number of its trial.
     pub trial: u32,
-    /// Its story, without probes at other locations.
+    /// Its story.
     pub explanation: Explanation,
 }
 
@@ -44,12 +44,12 @@ pub struct TypicalRead {
 const MAX_SHARE: f64 = 0.03;
 /// It may always simulate this many operations, which take about a hundredth of a second.
 const MIN_OPERATIONS: f64 = 6_000.0;
-/// A larger sample consists mostly of writes, so tracing one key costs as much as a whole trial.
-const MAX_SAMPLED_OPERATIONS: f64 = 2e6;
+/// A sampled trial has to be repeated in full, which takes a few seconds at this size.
+pub(super) const MAX_SAMPLED_OPERATIONS: f64 = 1.5e6;
 
 /// The trace ends when it has about this size, so that memory does not grow with the duration.
 const MAX_TRACE_BYTES: f64 = 16e6;
-/// The size of the steps of an operation on the traced key, which the explanation copies.
+/// The size of the steps of an operation on the traced key.
 const BYTES_OF_STEPS: f64 = 400.0;
 /// The cost of a trial in which only one key is read, relative to the whole trial.
 const COST_OF_ONE_KEY: f64 = 0.3;
@@ -116,7 +116,7 @@ impl StaleKey {
             .iter()
             .position(|case| case.label == self.case)?;
 
-        let limit = self.trace_limit(&scenario.cases[position]);
+        let limit = trace_limit(&scenario.cases[position], self.namespace, self.key);
         let until = self.until.min(limit);
 
         let mut explanation = match self.explain_until(scenario, position, until, operations) {
@@ -170,33 +170,6 @@ impl StaleKey {
         None
     }
 
-    /// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is
-    /// as short as a sample.
-    fn trace_limit(&self, case: &Case) -> Time {
-        if case.sample.is_some() {
-            return Time::NEVER;
-        }
-
-        let popularity = case.namespaces[self.namespace].catalog.popularity();
-        let of_namespace = case
-            .clients(self.namespace)
-            .map(Population::operations_per_second);
-        let of_key = of_namespace.sum::<f64>() * popularity.share(self.key, Time::ZERO);
-        let recorded_rate = if case.keys_are_independent() {
-            Population::writes_per_second
-        } else {
-            Population::operations_per_second
-        };
-        let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
-
-        let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
-        let span = Duration::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
-        if span >= case.duration.since(case.warmup) {
-            return Time::NEVER;
-        }
-        case.warmup + span
-    }
-
     /// Explains the read in the case at a position, simulated only until a time.
     fn explain_until(
         &self,
@@ -211,7 +184,7 @@ impl StaleKey {
             return None;
         }
 
-        // To load servers and caches, a sample would have to repeat the first pass of its trial.
+        // Loading the servers and caches would take a whole sampled trial.
         let traced = if case.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
         } else {
@@ -220,8 +193,12 @@ impl StaleKey {
 
         let history = &traced.history;
         let steps = &traced.trace.steps;
+        // The chart is clearest if the commit lies halfway between the fetch and the read.
         let pick = pick_typical(history, |read| {
-            find_served_value(read, steps).snapshot.read_at
+            let after = read.overdue().unwrap_or_default();
+            let fetched = find_served_value(read, steps).snapshot.read_at;
+            let before = read.begun.earlier_by(after).since(fetched);
+            before.as_nanos().abs_diff(after.as_nanos())
         })?;
         let read = &history.records[pick.record];
 
@@ -229,7 +206,6 @@ impl StaleKey {
         Some(Explanation {
             pick,
             facts: ReadHistory::new(case, &single_case, history, read, steps),
-            elsewhere: Vec::new(),
         })
     }
 }
@@ -277,7 +253,7 @@ fn complete_by(write: &SpreadWrite) -> Time {
 /// Whether all replicas and the location of the read have received the missed write. Otherwise the
 /// trace ended too early, or they never received it.
 fn is_complete(facts: &ReadHistory) -> bool {
-    facts.later_read.is_some() && facts.holders.iter().all(|holder| holder.since().is_some())
+    facts.later_read.is_some() && facts.is_fully_replicated()
 }
 
 /// Whether an explanation takes little time compared with a run with this many operations. It
@@ -294,4 +270,31 @@ fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
     };
     let of_time = until.since(case.begins()).as_secs_f64() / case.simulated_span().as_secs_f64();
     case.operations() * of_reads * of_time.min(1.0) <= (operations * MAX_SHARE).max(MIN_OPERATIONS)
+}
+
+/// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is
+/// as short as a sample.
+pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Time {
+    if case.sample.is_some() {
+        return Time::NEVER;
+    }
+
+    let popularity = case.namespaces[namespace].catalog.popularity();
+    let of_namespace = case
+        .clients(namespace)
+        .map(Population::operations_per_second);
+    let of_key = of_namespace.sum::<f64>() * popularity.share(key, Time::ZERO);
+    let recorded_rate = if case.keys_are_independent() {
+        Population::writes_per_second
+    } else {
+        Population::operations_per_second
+    };
+    let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
+
+    let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
+    let span = Duration::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
+    if span >= case.duration.since(case.warmup) {
+        return Time::NEVER;
+    }
+    case.warmup + span
 }

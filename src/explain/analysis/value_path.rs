@@ -8,6 +8,7 @@ use edgelag_sim::oracle::ResponseSource;
 use edgelag_sim::{Payload, RequestTrace, Step, StepKind, Tier};
 
 use super::routing::ServingLocation;
+use super::timeline::{Holding, KeyTimeline, NodeId};
 
 /// The path of a value from the replicas to a read.
 #[derive(Clone, Debug, Default)]
@@ -16,16 +17,12 @@ pub struct ValuePath {
     pub(crate) local: Option<CacheEntry>,
     /// The entry of the edge cache, if that answered the read or the fetch of a local cache.
     pub edge: Option<CacheEntry>,
-    /// The fetch of another operation that the read joined at its first cache (request coalescing).
-    pub(crate) joined: Option<RequestTrace>,
     /// The entry of the upper-tier cache, if that answered the fetch of another cache.
     pub(crate) upper: Option<CacheEntry>,
     /// The request that read the value from the replicas; `None` if a write left it in a cache.
     pub(crate) origin: Option<RequestTrace>,
     /// The response of the coordinator to this request.
     pub replied: Option<Reply>,
-    /// The upper tier served an expired entry after a failed fetch (stale-if-error).
-    pub(crate) upper_failed: bool,
     /// The replica responses that the coordinator had received, in order; empty if it holds the
     /// value itself.
     pub responses: Vec<ReplicaResponse>,
@@ -33,17 +30,8 @@ pub struct ValuePath {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheEntry {
-    /// The location of the cache.
-    pub(crate) at: LocationIx,
-    /// The number of the sub-cache.
-    pub(crate) sub: u16,
-    pub(crate) version: Version,
-    /// When it was stored.
-    pub(crate) since: Time,
-    /// When it expires.
-    pub expires: Time,
-    /// The fetch that stored it; `None` if a write did (write-through).
-    pub(crate) by: Option<RequestTrace>,
+    pub(crate) cache: NodeId,
+    pub held: Holding,
 }
 
 /// The response of a replica to a coordinator.
@@ -87,14 +75,15 @@ impl ValuePath {
         served: &ServingLocation,
         mut value: ServedValue,
         steps: &[Step],
+        timeline: &KeyTimeline,
     ) -> ValuePath {
         value.request = served.trace_id;
 
         let mut path = ValuePath::default();
         let mut tier = namespace.first_tier();
-        path.begin_at(tier, served, value, steps);
+        path.begin_at(tier, served, value, steps, timeline);
         while let Some(behind) = namespace.tier_behind(tier) {
-            path.follow_through(namespace, behind, served, value.snapshot, steps);
+            path.follow_through(namespace, behind, served, value.snapshot, steps, timeline);
             tier = behind;
         }
 
@@ -145,26 +134,26 @@ impl ValuePath {
         served: &ServingLocation,
         value: ServedValue,
         steps: &[Step],
+        timeline: &KeyTimeline,
     ) {
         match value.source {
             ResponseSource::Hit | ResponseSource::Revalidating | ResponseSource::StaleIfError => {
-                let is_this_cache =
-                    |tier, at, sub| (tier, at, sub) == (first, served.at, value.sub);
-                let mut entry = find_entry(steps, value.snapshot, served.left, is_this_cache);
+                let is_this_cache = |cache| cache == NodeId::cache(first, served.at, value.sub);
+                let mut entry = find_entry(timeline, value.snapshot, served.left, is_this_cache);
 
                 // The refresh may have stored the same value again while the response traveled.
                 if value.source == ResponseSource::Revalidating
                     && let Some(begun) = find_start(steps, value.request)
                 {
                     let before = begun.earlier_by(Duration::from_nanos(1));
-                    entry = find_entry(steps, value.snapshot, before, is_this_cache).or(entry);
+                    entry = find_entry(timeline, value.snapshot, before, is_this_cache).or(entry);
                 }
                 self.set_entry(first, entry);
-                self.origin = entry.and_then(|entry| entry.by);
+                self.origin = entry.and_then(|entry| entry.held.fetch);
             }
             ResponseSource::Coalesced => {
-                self.joined = find_joined_fetch(steps, value.request, first);
-                self.origin = self.joined.or(Some(value.request));
+                let joined = find_joined_fetch(steps, value.request, first);
+                self.origin = joined.or(Some(value.request));
             }
             ResponseSource::Fetched => self.origin = Some(value.request),
         }
@@ -178,6 +167,7 @@ impl ValuePath {
         served: &ServingLocation,
         snapshot: Snapshot,
         steps: &[Step],
+        timeline: &KeyTimeline,
     ) {
         let Some(fetch) = self.origin else { return };
         let location = match (tier, &namespace.upper) {
@@ -187,61 +177,44 @@ impl ValuePath {
 
         let joined = find_joined_fetch(steps, fetch, tier);
         let own_fetch = joined.unwrap_or(fetch);
-        if tier == Tier::Upper {
-            self.upper_failed = steps.iter().any(|step| {
-                matches!(step.what, StepKind::StaleIfError { trace_id, tier: Tier::Upper }
-                    if trace_id == own_fetch)
-            });
-        }
 
         // An entry that this very fetch has filled has only passed the value through.
         let was_cached = snapshot.relayed_at > snapshot.read_at;
-        let is_this_cache = |other, at, _| (other, at) == (tier, location);
-        let entry = find_entry(steps, snapshot, snapshot.relayed_at, is_this_cache)
-            .filter(|entry| was_cached && entry.by != Some(own_fetch));
+        let is_this_cache = |cache: NodeId| (cache.tier, cache.location) == (Some(tier), location);
+        let entry = find_entry(timeline, snapshot, snapshot.relayed_at, is_this_cache)
+            .filter(|entry| was_cached && entry.held.fetch != Some(own_fetch));
 
         self.set_entry(tier, entry);
         self.origin = match entry {
-            Some(entry) => entry.by,
+            Some(entry) => entry.held.fetch,
             None => Some(own_fetch),
         };
     }
 }
 
-/// The last matching cache entry with the returned value that was stored by `until`.
+/// Finds the last entry with the returned value that a matching cache stored by `until`.
 fn find_entry(
-    steps: &[Step],
+    timeline: &KeyTimeline,
     snapshot: Snapshot,
     until: Time,
-    is_this_cache: impl Fn(Tier, LocationIx, u16) -> bool,
+    is_this_cache: impl Fn(NodeId) -> bool,
 ) -> Option<CacheEntry> {
-    steps
+    let has_value = |held: &&Holding| {
+        held.since <= until
+            && (held.version.number(), held.read_at)
+                == (snapshot.version.number(), snapshot.read_at)
+    };
+    timeline
+        .nodes
         .iter()
-        .rev()
-        .filter(|step| step.at <= until)
-        .find_map(|step| match step.what {
-            StepKind::Filled {
-                trace_id: by,
-                tier,
-                at,
-                sub,
-                snapshot: stored,
-                expires: Some(expires),
-            } if is_this_cache(tier, at, sub)
-                && (stored.version.number(), stored.read_at)
-                    == (snapshot.version.number(), snapshot.read_at) =>
-            {
-                Some(CacheEntry {
-                    at,
-                    sub,
-                    version: stored.version,
-                    since: step.at,
-                    expires,
-                    by,
-                })
-            }
-            _ => None,
+        .filter(|&(&cache, _)| is_this_cache(cache))
+        .filter_map(|(&cache, node)| {
+            Some(CacheEntry {
+                cache,
+                held: *node.holdings.iter().rfind(has_value)?,
+            })
         })
+        .max_by_key(|entry| entry.held.since)
 }
 
 /// When an answered read began.

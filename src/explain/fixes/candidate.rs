@@ -15,12 +15,15 @@ pub struct Fix {
     pub name: String,
     /// The assignments that apply it, as for `--set`.
     pub settings: Vec<String>,
+    /// Whether it moves the data to another system.
+    pub is_migration: bool,
 }
 
 impl Fix {
     pub(super) fn new(name: impl Into<String>, settings: Vec<String>) -> Fix {
         Fix {
             name: name.into(),
+            is_migration: false,
             // The steps of a flow are populations with the name of the same client.
             settings: settings.into_iter().unique().collect(),
         }
@@ -31,7 +34,10 @@ impl Fix {
         let parts: Vec<&Fix> = parts.into_iter().collect();
         let name = parts.iter().map(|part| &part.name).join(" + ");
         let settings = parts.iter().flat_map(|part| part.settings.clone());
-        Fix::new(name, settings.collect())
+        Fix {
+            is_migration: parts.iter().any(|part| part.is_migration),
+            ..Fix::new(name, settings.collect())
+        }
     }
 }
 
@@ -113,7 +119,10 @@ impl Change {
 
     /// The same change with more words after its name.
     pub(super) fn with_suffix(self, suffix: String) -> Change {
-        let rename = move |fix: Fix| Fix::new(fix.name + &suffix, fix.settings);
+        let rename = move |fix: Fix| Fix {
+            name: fix.name + &suffix,
+            ..fix
+        };
         match self {
             Change::Fixed(fix) => Change::Fixed(rename(fix)),
             Change::Timed(timed) => {

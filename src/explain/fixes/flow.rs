@@ -55,8 +55,6 @@ pub(super) fn candidates(
         changes.extend(failing.keep(Duration::ZERO));
     }
     changes.extend(failing.changes_of_namespaces());
-    // Of fixes that tie, the summary names the first. Retries cure nearly anything, but behind a
-    // cache only after a whole TTL.
     changes.extend(failing.retries());
 
     let singles = changes.into_iter().map(Candidate::from);
@@ -303,7 +301,15 @@ impl FailingFlow<'_> {
                 1 => String::new(),
                 _ => format!(" for {}", namespaces[index].name),
             };
-            let symptom = Symptom::for_namespace(self.history, index);
+            let overwrites = |read: DependentRead| {
+                read.step.namespace == index
+                    && read.step.kind == OpKind::Update
+                    && self.fails_at(read.index, &TOO_EARLY)
+            };
+            let symptom = Symptom {
+                loses_updates: dependent_reads(self.flow).any(overwrites),
+                ..Symptom::for_namespace(self.history, index)
+            };
             let of_namespace = namespace::changes(self.context, self.history, symptom);
             changes.extend(
                 of_namespace

@@ -5,10 +5,9 @@ mod flow;
 mod namespace;
 mod target;
 
-use edgelag_base::FlowIx;
 use edgelag_sim::History;
 
-use crate::analysis::{Explanation, TrialContext};
+use crate::analysis::{Example, TrialContext};
 pub use candidate::{Candidate, Change, Fix, TimedFix};
 use namespace::Symptom;
 pub use target::Target;
@@ -22,21 +21,23 @@ pub struct FixPlan {
 }
 
 impl FixPlan {
-    /// The fixes for the namespace of a stale read. `history` is that of its whole trial.
-    pub fn for_read(context: &TrialContext, history: &History, read: &Explanation) -> FixPlan {
-        let symptom = Symptom::from_read(&read.facts);
-        let changes = namespace::changes(context, history, symptom);
+    /// Lists the fixes for an example's namespace or flow. `history` must cover its whole trial.
+    pub fn new(context: &TrialContext, history: &History, example: &Example) -> FixPlan {
+        let candidates = if let Example::FailedFlow(failed) = example {
+            flow::candidates(context, history, failed.flow().flow)
+        } else {
+            let symptom = Symptom {
+                loses_updates: matches!(example, Example::LostUpdate(_)),
+                ..Symptom::for_namespace(history, example.operation().namespace)
+            };
+            namespace::changes(context, history, symptom)
+                .into_iter()
+                .map(Candidate::from)
+                .collect()
+        };
         FixPlan {
-            target: Target::for_read(context.case, &read.facts),
-            candidates: changes.into_iter().map(Candidate::from).collect(),
-        }
-    }
-
-    /// The fixes for a flow. `history` is that of a whole trial in which it fails.
-    pub(crate) fn for_flow(context: &TrialContext, history: &History, flow: FlowIx) -> FixPlan {
-        FixPlan {
-            target: Target::for_flow(context.case, flow),
-            candidates: flow::candidates(context, history, flow),
+            target: Target::new(context.case, example),
+            candidates,
         }
     }
 }

@@ -8,12 +8,12 @@ use edgelag_model::replication::{
     Ack, Acknowledge, BackupMode, Bounds, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec,
     QuorumSizes, ReadFrom, ReplicaLags, ReplicationSpec,
 };
-use edgelag_scenario::{SingleCase, quoted};
+use edgelag_scenario::{SingleCase, preset_named, quoted};
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
 use super::candidate::{Change, Fix, spoken, written};
-use crate::analysis::{ReadHistory, TrialContext};
+use crate::analysis::TrialContext;
 use Owner::{Application, Customer, Vendor};
 
 const SECOND: Duration = Duration::from_nanos(1_000_000_000);
@@ -22,24 +22,16 @@ const SECOND: Duration = Duration::from_nanos(1_000_000_000);
 /// seconds are usual.
 const AFTER_LAG: Duration = Duration::from_nanos(5_000_000_000);
 
-/// A stale read, as far as it decides which fixes are worth a test.
+/// What goes wrong in a namespace, which decides the fixes that are worth a test.
 #[derive(Clone, Copy)]
 pub(super) struct Symptom {
-    namespace: NamespaceIx,
-    /// `None` without a stale read.
-    cause: Option<Cause>,
-    overdue: Duration,
+    pub(super) namespace: NamespaceIx,
+    /// The staleness of the stalest read.
+    pub(super) overdue: Duration,
+    pub(super) loses_updates: bool,
 }
 
 impl Symptom {
-    pub(super) fn from_read(read: &ReadHistory) -> Symptom {
-        Symptom {
-            namespace: read.read.namespace,
-            cause: Some(read.cause),
-            overdue: read.overdue,
-        }
-    }
-
     /// That of the most overdue read of a namespace.
     pub(super) fn for_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
         let reads = history
@@ -49,7 +41,7 @@ impl Symptom {
         let worst = reads.max_by_key(|read| read.overdue());
         Symptom {
             namespace,
-            cause: worst.and_then(Record::cause),
+            loses_updates: false,
             overdue: worst.and_then(Record::overdue).unwrap_or_default(),
         }
     }
@@ -67,11 +59,22 @@ enum Owner {
 
 /// The changes that the users of a namespace can make against its stale reads.
 pub(super) fn changes(context: &TrialContext, history: &History, read: Symptom) -> Vec<Change> {
-    if read.cause.is_none() {
-        return Vec::new();
+    let mut list = ChangeList::new(context, history, read);
+    if read.loses_updates {
+        list.add(
+            Vendor,
+            "compare-and-set",
+            "updates={ compare-and-set = {} }",
+        );
+        list.add(Vendor, "update at the owner", "updates=at-owner");
+    }
+    if read.loses_updates || !list.causes.is_empty() {
+        list.add_alternative();
+    }
+    if list.causes.is_empty() {
+        return list.changes;
     }
 
-    let mut list = ChangeList::new(context, history, read);
     list.add_caches();
     list.add_replication();
     list.add_change_stream();
@@ -185,6 +188,26 @@ impl<'a> ChangeList<'a> {
         self.scenario.toml_at(&self.below(key))
     }
 
+    /// Adds a move to the vendor's more consistent product.
+    fn add_alternative(&mut self) {
+        let limits = self.namespace.limits.as_ref();
+        let Some(system) = limits.and_then(|limits| limits.alternative.as_deref()) else {
+            return;
+        };
+
+        let name = preset_named(system).map_or(system, |preset| preset.title);
+        let settings = self
+            .scenario
+            .assignments_to_switch(&self.namespace.name, system);
+        self.push(
+            Application,
+            Change::Fixed(Fix {
+                is_migration: true,
+                ..Fix::new(name, settings)
+            }),
+        );
+    }
+
     fn add_clocks(&mut self) {
         if self.causes.contains(&Cause::WrongClock)
             && let Some(clock) = self.toml_at("conflicts.clock")
@@ -239,7 +262,9 @@ impl<'a> ChangeList<'a> {
                 settings.collect(),
             )
         });
-        self.push(Customer(Adjustable::Reads), change);
+
+        // The shortest pin that passes would just cover the flow's `after`, and not the lag.
+        self.push(Customer(Adjustable::Reads), Change::Fixed(change.guess()));
     }
 
     fn add_token(&mut self, name: &str, when_behind: &str) {

@@ -1,28 +1,29 @@
 //! What fixes are to lower.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, MetricKey, MetricName, MetricSelector, Threshold};
+use edgelag_model::case::{Case, MetricKey, MetricSelector, Threshold};
 
-use crate::analysis::ReadHistory;
+use crate::analysis::{Example, measures_lost_updates, measures_old_values};
 
-/// The stale reads or lost writes of a namespace, or the failed flows of a client.
+/// A namespace's stale reads, lost writes, or lost updates, or a client's failed flows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Target(MetricSelector);
 
 impl Target {
-    pub(super) fn for_read(case: &Case, read: &ReadHistory) -> Target {
-        let selection = MetricSelector::new(if read.cause.is_loss() {
-            case.lost_writes_key()
-        } else {
-            MetricKey::STALE_RATE
+    pub(super) fn new(case: &Case, example: &Example) -> Target {
+        let selection = MetricSelector::new(match example {
+            Example::FailedFlow(failed) => return Target::for_flow(case, failed.flow().flow),
+            Example::LostUpdate(_) => MetricKey::LOST_UPDATES,
+            Example::StaleRead(read) if read.facts.cause.is_loss() => case.lost_writes_key(),
+            Example::StaleRead(_) => MetricKey::STALE_RATE,
         });
         if case.namespaces.len() == 1 {
             return Target(selection);
         }
-        Target(selection.in_namespace(&case.namespaces[read.read.namespace].name))
+        Target(selection.in_namespace(&case.namespaces[example.operation().namespace].name))
     }
 
-    pub(super) fn for_flow(case: &Case, flow: FlowIx) -> Target {
+    fn for_flow(case: &Case, flow: FlowIx) -> Target {
         let selection = MetricSelector::new(MetricKey::FLOW_FAILURES);
         if case.flows.len() == 1 {
             return Target(selection);
@@ -55,20 +56,11 @@ impl Target {
     /// Whether a threshold is about the same problem.
     pub fn is_subject_of(&self, threshold: &Threshold) -> bool {
         let selection = &threshold.selection;
-        let is_of_old_values = matches!(
-            selection.metric.name,
-            MetricName::StaleRate
-                | MetricName::Staleness
-                | MetricName::Behind
-                | MetricName::TVisibility
-                | MetricName::LostWrites
-                | MetricName::ReadYourWritesViolations
-                | MetricName::MonotonicReadsViolations
-        );
+        let name = selection.metric.name;
         let is_same_kind = if self.is_of_flows() {
             selection.metric.counts_failed_flows()
         } else {
-            is_of_old_values
+            measures_old_values(name) || measures_lost_updates(name)
         };
 
         let overlap = |a: &Option<String>, b: &Option<String>| a.is_none() || b.is_none() || a == b;

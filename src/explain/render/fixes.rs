@@ -12,9 +12,9 @@ const TITLE: &str = "Fixes";
 /// The fixes for one target, run side by side with the unchanged case.
 #[derive(Clone, Debug)]
 pub struct FixComparison {
-    /// Those that pass come first, and among them those that leave less of the target.
+    /// The best fix comes first, then the others that pass, ordered by effect.
     pub tested: Vec<TestedFix>,
-    /// Those that the scenario does not accept.
+    /// Those that the scenario doesn't accept, or that exceed the budget.
     pub rejected: Vec<RejectedFix>,
     /// The ordinary summary of the comparison, with the trade-offs as further columns.
     pub summary: RunSummary,
@@ -35,8 +35,8 @@ pub struct TestedFix {
     pub settings: Vec<String>,
     /// Whether it passes all thresholds; `None` without any.
     pub status: Option<Status>,
-    /// Whether it passes, and no other fix that passes clearly leaves fewer stale reads or failed
-    /// flows. Never true unless it clearly beats the unchanged case.
+    /// Whether it is the least disruptive fix that solves the problem. A fix that fails a threshold
+    /// or causes errors never is.
     pub is_best: bool,
 }
 

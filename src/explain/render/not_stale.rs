@@ -9,8 +9,8 @@ use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 use edgelag_sim::Record;
 
-use super::read_context::format_time;
 use crate::analysis::{ActiveFault, FailedRead, Finding, RecordedTrial, WhyQuery};
+use crate::narrative::words::{failure_reason, format_time};
 
 /// The answer to a query that selects no stale read or failed flow; empty if it selects one.
 pub(crate) fn without_stale_reads(
@@ -19,7 +19,7 @@ pub(crate) fn without_stale_reads(
     trial: &RecordedTrial,
 ) -> String {
     match &trial.finding {
-        Finding::FailedFlows(_) | Finding::Stale(_) => String::new(),
+        Finding::FailedFlows(_) | Finding::LostUpdate(_) | Finding::Stale(_) => String::new(),
         Finding::Fresh { read, ahead } => fresh_read(trial.case, read, ahead.as_ref()),
         Finding::Failed => failed_read(trial),
         Finding::NoneStale { reads } => {
@@ -68,20 +68,8 @@ pub(super) fn failed_read(trial: &RecordedTrial) -> String {
     text
 }
 
-/// Why an operation failed, as a clause.
-pub(super) const fn failure_reason(failure: Failure) -> &'static str {
-    match failure {
-        Failure::Throttled => "its quota was used up",
-        Failure::Overloaded => "the server queue was full",
-        Failure::Unavailable => "too few replicas were available",
-        Failure::StoreError => "the store returned an error",
-        Failure::Conflict => "another write had changed the value",
-        Failure::TimedOut => "the request timed out",
-    }
-}
-
 /// A fault that was active while an operation of a namespace waited.
-pub(super) fn fault_sentence(case: &Case, namespace: &Namespace, active: &ActiveFault) -> String {
+fn fault_sentence(case: &Case, namespace: &Namespace, active: &ActiveFault) -> String {
     format!(
         "Fault at that time: {} from {} to {}.",
         fault_label(case, &case.faults[active.fault], namespace),

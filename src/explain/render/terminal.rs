@@ -1,42 +1,42 @@
 //! The output of `why` as text: the story of each read or flow, and then the fixes.
 
+use itertools::Itertools;
+
 use edgelag_report::{sample_in_words, shell_quote};
 use edgelag_scenario::text::escape;
 
 use super::Why;
 use super::not_stale::{failed_read, trial_name};
-use crate::analysis::RecordedTrial;
+use crate::analysis::{Example, RecordedTrial};
 
 impl Why<'_> {
-    /// The stories of the stale reads or failed flows of `trial`, and what was simulated. Sentences
-    /// are not broken into lines.
+    /// Returns the title, the stories, and what was simulated, without wrapping any lines.
     pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
-        let others = match self.flows {
-            [] => failed_read(trial),
-            _ => self.other_failed_flows(trial),
+        let stories = self
+            .narratives()
+            .map(|narrative| narrative.to_text())
+            .join("\n");
+        let others = match self.examples {
+            [Example::FailedFlow(_), ..] => self.other_failed_flows(trial),
+            _ => failed_read(trial),
         };
-        self.stories_text() + &others + &self.what_was_simulated(title)
+
+        let paragraphs = [escape(title), stories + &self.what_was_simulated(), others];
+        paragraphs
+            .iter()
+            .map(|text| text.trim_end())
+            .filter(|text| !text.is_empty())
+            .join("\n\n")
+            + "\n"
     }
 
     /// What follows the stories, in lines of at most 100 columns; empty without stories.
     pub fn fixes_to_text(&self) -> String {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),
-            None if self.reads.is_empty() && self.flows.is_empty() => String::new(),
+            None if self.examples.is_empty() => String::new(),
             None => "\nNo known fix applies to this system.\n".to_owned(),
         }
-    }
-
-    fn stories_text(&self) -> String {
-        let mut text = String::new();
-        for (position, story) in self.stories().enumerate() {
-            text += &format!("{}. {}\n", position + 1, escape(&story.heading));
-            for sentence in &story.sentences {
-                text += &format!("   {}\n", escape(sentence));
-            }
-            text.push('\n');
-        }
-        text
     }
 
     /// A paragraph with the options that explain the other causes and clients; empty without any.
@@ -44,9 +44,7 @@ impl Why<'_> {
         let mut text = String::new();
         for (index, flow) in trial.case.indexed_flows() {
             let explained = self
-                .flows
-                .iter()
-                .filter(|one| one.flow().flow == index)
+                .examples.iter().filter(|example| matches!(example, Example::FailedFlow(one) if one.flow().flow == index))
                 .count();
             let failed = trial.flows[index].outcomes().failed;
             let causes = failed.iter().filter(|&&count| count > 0).count();
@@ -62,25 +60,22 @@ impl Why<'_> {
             }
         }
 
-        if !text.is_empty() {
-            text.push('\n');
-        }
         text
     }
 
-    fn what_was_simulated(&self, title: &str) -> String {
+    fn what_was_simulated(&self) -> String {
         let context = self.trial_context;
         let case = context.case;
 
-        let mut text = String::new();
-        if !title.is_empty() {
-            text += &format!("{}\n", escape(title));
-        }
-        text += &format!("seed {} · {}\n", case.seed, trial_name(case, context.trial));
-
+        let mut text = format!(
+            "From {}, seed {}",
+            trial_name(case, context.trial),
+            case.seed
+        );
         if let Some(sample) = sample_in_words(&[case]) {
-            text += &format!("A weighted sample: {sample}\n");
+            text += &format!("; {sample}");
         }
+        text.push('\n');
 
         let dated = case
             .populations

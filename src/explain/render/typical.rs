@@ -1,14 +1,11 @@
-//! Adds one typical stale read or failed flow to the charts of a run.
+//! Adds a story that illustrates a run's headline to its charts.
 
 use edgelag_experiment::{CaseTrials, Decision};
-use edgelag_report::charts::Chart;
+use edgelag_model::case::MetricKey;
 use edgelag_report::{Bundle, Illustrations, STORY};
-use edgelag_scenario::Scenario;
 
-use super::chart;
-use super::flow_context::FlowContext;
-use super::read_context::ReadContext;
-use crate::analysis::{FailingTrial, StaleKey, TypicalFlow, TypicalRead};
+use crate::analysis::{Example, FailingTrial, StaleKey, leads_with_lost_updates};
+use crate::narrative::Narrative;
 
 /// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
 /// and simulated again only for the report of a single case.
@@ -32,7 +29,11 @@ impl TypicalStory {
     pub fn or(self, later: TypicalStory) -> TypicalStory {
         TypicalStory {
             stale_key: self.stale_key.or(later.stale_key),
-            failing_trial: self.failing_trial.or(later.failing_trial),
+            failing_trial: self
+                .failing_trial
+                .into_iter()
+                .chain(later.failing_trial)
+                .min_by_key(|trial| trial.flow.is_none()),
         }
     }
 
@@ -48,39 +49,34 @@ impl TypicalStory {
 
         let scenario = bundle.scenario;
         let operations = bundle.results.operations(scenario);
-        let failed_flow = || {
-            let flow = self.failing_trial.as_ref()?.explain(scenario, operations)?;
-            Some(typical_flow_chart(scenario, &flow))
+        let candidate = &decision.candidates[0];
+        let loses_updates = candidate.value(MetricKey::LOST_UPDATES).is_ok_and(|rate| {
+            leads_with_lost_updates(
+                candidate.case(),
+                rate.namespace.as_deref().unwrap_or_default(),
+                rate.value(),
+            )
+        });
+
+        let found = match (&self.failing_trial, &self.stale_key) {
+            (Some(trial), _) if trial.flow.is_some() || loses_updates => {
+                trial.explain(scenario, operations)
+            }
+            (_, Some(key)) => key
+                .explain(scenario, operations)
+                .map(|read| (read.case, Example::StaleRead(Box::new(read.explanation)))),
+            _ => None,
         };
-        let stale_read = || {
-            let read = self.stale_key.as_ref()?.explain(scenario, operations)?;
-            Some(typical_chart(scenario, &read))
-        };
-        illustrations
-            .charts
-            .extend(failed_flow().or_else(stale_read));
+        if let Some((position, example)) = found {
+            let case = &scenario.cases[position];
+            let mut narrative = Narrative::new(case, &example);
+            if case.sample.is_some() && matches!(example, Example::StaleRead(_)) {
+                narrative.caption += ", without load from other keys";
+            }
+            illustrations
+                .charts
+                .push(narrative.to_chart(STORY.to_owned()));
+        }
         illustrations
     }
-}
-
-/// The chart of a typical stale read, for the page of a run.
-fn typical_chart(scenario: &Scenario, read: &TypicalRead) -> Chart {
-    let case = &scenario.cases[read.case];
-    let context = ReadContext::new(case, &read.explanation.facts);
-    let mut subtitle = format!("One typical stale read{}, to scale", context.of_namespace());
-    if case.sample.is_some() {
-        subtitle += ", without load from other keys";
-    }
-    chart::chart(&context, STORY.to_owned(), subtitle)
-}
-
-/// The chart of a typical failed flow, for the page of a run.
-fn typical_flow_chart(scenario: &Scenario, flow: &TypicalFlow) -> Chart {
-    let case = &scenario.cases[flow.case];
-    let context = FlowContext::new(case, &flow.explanation);
-    let subtitle = format!(
-        "One typical failed \"{}\" flow, to scale",
-        context.spec().name
-    );
-    chart::flow::chart(&context, STORY.to_owned(), subtitle)
 }

@@ -318,6 +318,7 @@ impl DelayEstimator<'_> {
                 key_name: _,
                 item_draw: _,
                 named_session: _,
+                session_name: _,
                 requirement: _,
             } = step;
 

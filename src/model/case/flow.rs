@@ -8,7 +8,7 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, PopulationIx};
 
 use super::{Case, MetricSelector, Population};
-use crate::conflicts::Retries;
+use crate::conflicts::{Retries, UpdatesSpec};
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
 
@@ -50,6 +50,8 @@ pub struct FlowStep {
     pub at: Vec<LocationIx>,
     /// The position of the first step with the same `session` name, if it has one.
     pub named_session: Option<usize>,
+    /// That name.
+    pub session_name: Option<String>,
     /// The wait between the end of the step before and this one; 0 if `None`.
     pub after: Option<Dist<Duration>>,
     /// The number of items whose keys it requests at once: that of the flow, and others.
@@ -186,11 +188,6 @@ impl Flow {
     pub fn has_fallback(&self) -> bool {
         self.steps.iter().any(|step| step.fallback.is_some())
     }
-
-    /// The greatest number of keys that one of its steps requests.
-    pub fn most_keys(&self) -> u16 {
-        self.steps.iter().map(|step| step.keys).max().unwrap_or(1)
-    }
 }
 
 impl Population {
@@ -255,6 +252,15 @@ impl Case {
                     .all(|&at| step.session(start, at) == expected)
             })
         })
+    }
+
+    /// Returns true if a step is an update that the store applies itself, so that it has no get.
+    pub fn updates_at_owner(&self, step: &FlowStep) -> bool {
+        step.kind == OpKind::Update
+            && matches!(
+                self.namespaces[step.namespace].updates,
+                UpdatesSpec::AtOwner
+            )
     }
 
     /// Whether anything in the case can make a flow fail for this cause.

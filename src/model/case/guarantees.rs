@@ -116,7 +116,9 @@ impl Case {
             };
 
             let may_be_gone = requirement.keep.is_some() && is_asked(FlowFailure::TooNew);
-            let may_be_old = if flow.requires_own_write(position) {
+            let may_be_old = if self.updates_at_owner(step) {
+                false
+            } else if flow.requires_own_write(position) {
                 is_asked(FlowFailure::ReadYourWrites) && !self.finds_own_write(flow, position)
             } else {
                 is_asked(FlowFailure::TooOld) && self.compared_keys(flow, position).is_some()

@@ -318,6 +318,9 @@ pub struct SystemLimits {
     /// The settings that customers of a hosted service can change, such as `["ttl"]`. `edgelag why`
     /// tries no other changes to its caches and replicas. By default, everything is adjustable.
     pub(crate) adjustable: Option<Vec<Adjustable>>,
+    /// The preset for the vendor's more consistent product, such as `"durable-objects"`, which
+    /// `edgelag why` tests as a fix; default none.
+    pub alternative: Option<String>,
     /// Where the limits are published, and when.
     pub source: String,
 }

@@ -107,6 +107,11 @@ impl Chart {
         document::file(self.heading(), &self.plot, self.file_width())
     }
 
+    /// Like [`Chart::to_svg`], but always narrow enough for a phone.
+    pub fn to_narrow_svg(&self) -> String {
+        document::file(self.heading(), &self.plot, WIDTH)
+    }
+
     /// The chart as a PNG file; `None` without the feature `png`.
     pub fn to_png(&self) -> Option<Vec<u8>> {
         #[cfg(feature = "png")]
@@ -128,7 +133,7 @@ impl Chart {
 
     pub(crate) fn is_wide(&self) -> bool {
         match &self.plot {
-            Plot::Map(_) => true,
+            Plot::Map(_) | Plot::Story(_) => true,
             Plot::Lines(lines) => lines.has_several_facets(),
             _ => false,
         }

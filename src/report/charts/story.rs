@@ -1,313 +1,389 @@
-//! A few events in numbered steps, pinned to lanes that show to scale what each component held or
-//! did.
+//! Draws a story to scale: a lane for each user or component, with labels at the events.
 
-use std::iter::once;
+use std::cmp::Reverse;
 
+use itertools::Itertools;
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 use serde::{Deserialize, Serialize};
 
 use super::axis::Axis;
-use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
-use super::layout::{Frame, Point, Spot};
+use super::canvas::{Canvas, Draw, Drawn, TICK_ROW, at_most, rows};
+use super::layout::{Frame, Spot};
 use super::style::{INK, PAPER, PX, SOFT, Tone, WIDTH, stroke};
 use super::typography::{Font, LINE, Label};
 
-/// The most steps, lanes, and periods of a lane.
-const MAX_STEPS: usize = 30;
-/// The most pins that fit below a lane.
-const MAX_PINS: usize = 16;
-const MAX_LINES: usize = 5;
+/// The limit on steps, on lanes, and on the periods in a lane.
+const MAX_ITEMS: usize = 30;
+const MAX_LINES: usize = 4;
 
-const NAME_ROW: i32 = 22 * PX;
-const BAR: i32 = 26 * PX;
-const PIN_ROW: i32 = 32 * PX;
-const SCALE_ROW: i32 = 32 * PX;
-const GAP: i32 = 7 * PX;
-const RADIUS: i32 = 11 * PX;
-/// The room for the number before the text of a step.
-const INDENT: i32 = 2 * RADIUS + 9 * PX;
-/// Shorter periods are drawn this long, so that they can be seen.
+/// A wide chart names its lanes in a column. A narrow one names them above.
+const NAME_COLUMN: i32 = 200 * PX;
+const BAR: i32 = 28 * PX;
+const LANE_GAP: i32 = 22 * PX;
+const GAP: i32 = 5 * PX;
+const ARROWHEAD: i32 = 9 * PX;
+const RADIUS: i32 = 5 * PX;
+/// Shorter periods are stretched to this width, so that they stay visible.
 const MIN_PERIOD: i32 = 3 * PX;
-/// How much of the time before and after the story is shown, as a share of its length.
-const SURROUNDINGS: f64 = 0.07;
+/// The time shown before and after the story, as a fraction of its length.
+const MARGIN: f64 = 0.06;
 
-const AFTER: Spot = Spot::new(7, 0);
-const BEFORE: Spot = Spot::new(-7, 0);
-
-/// Times are seconds since the story began.
+/// A timeline whose times are seconds since its start.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Story {
-    /// When it ends.
     pub length: f64,
-    /// The length in words, such as `10 s`.
-    pub length_text: String,
+    /// From top to bottom.
     pub lanes: Vec<Lane>,
-    /// In the order of their numbers.
     pub steps: Vec<Step>,
 }
 
-/// A component, such as a cache or a client.
+/// A user or a component, such as a cache.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lane {
     pub name: String,
     pub periods: Vec<Period>,
 }
 
-/// It may begin before the story and end after it.
+/// A bar in a lane, which may extend beyond the story.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Period {
     pub from: f64,
     pub to: f64,
     pub tone: Tone,
-    /// Stands at the period if there is room, such as `old value`.
+    /// Shown inside the bar if it fits.
     pub label: String,
+    /// Underlines the bar.
+    pub is_stale: bool,
 }
 
+/// An event, drawn as a labeled dot.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Step {
     pub at: f64,
-    /// The position of the lane in which it happens.
+    /// Its label on the time axis, such as `10 s`.
+    pub time: String,
+    /// An index into [`Story::lanes`].
     pub lane: usize,
-    /// A step that is not neutral stands out.
     pub tone: Tone,
     pub text: String,
+    pub arrow: Option<Arrow>,
 }
 
-/// The number of a step at its lane.
-struct Pin {
-    number: usize,
-    tone: Tone,
-    /// Where the step happens.
+/// The index of the lane that a step takes a value from, or sends one to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Arrow {
+    From(usize),
+    To(usize),
+}
+
+/// A story with its positions at one width.
+struct Placement<'a> {
+    story: &'a Story,
+    /// The horizontal extent of the time axis.
+    span: (i32, i32),
+    lanes: Vec<PlacedLane>,
+    steps: Vec<PlacedStep<'a>>,
+    axis_y: i32,
+}
+
+struct PlacedLane {
+    name: Caption,
+    /// The top and bottom of its bar, which are equal if it has none.
+    top: i32,
+    bottom: i32,
+}
+
+struct PlacedStep<'a> {
+    step: &'a Step,
     x: i32,
-    /// Where its number stands: further to the side, if other pins are near.
-    head_x: i32,
+    caption: Caption,
+}
+
+/// Wrapped text and the room that it takes.
+struct Caption {
+    lines: Vec<Label>,
+    frame: Frame,
+    is_right_aligned: bool,
 }
 
 impl Draw for Story {
-    fn height(&self, _width: i32) -> i32 {
-        let lanes = (0..self.lanes().len()).map(|lane| self.lane_height(lane));
-        let steps = self.steps().iter().map(Step::height);
-        lanes.sum::<i32>() + SCALE_ROW + GAP + steps.sum::<i32>()
+    fn height(&self, width: i32) -> i32 {
+        Placement::new(self, width).axis_y + TICK_ROW
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
-        let mut top = 0;
-        for (position, lane) in self.lanes().iter().enumerate() {
-            let name = Font::regular(SOFT).fit(&lane.name, WIDTH);
-            canvas.write((0, top + LINE / 2), HPos::Left, &name)?;
-            self.draw_lane(canvas, position, top + NAME_ROW)?;
-            top += self.lane_height(position);
+        let placement = Placement::new(self, canvas.width);
+
+        // Lines come first, so that labels can avoid or cover them.
+        for step in &placement.steps {
+            placement.draw_lines(canvas, step)?;
+        }
+        for (lane, placed) in self.lanes.iter().zip(&placement.lanes) {
+            placed.name.draw(canvas)?;
+            for period in at_most(MAX_ITEMS, &lane.periods) {
+                placement.draw_period(canvas, placed, period)?;
+            }
+        }
+        for placed in &placement.steps {
+            placed.caption.draw(canvas)?;
+            let color = placed.step.tone.color().filled();
+            canvas
+                .area
+                .draw(&Circle::new((placed.x, placed.y()), RADIUS, color))?;
+        }
+        placement.draw_axis(canvas)
+    }
+}
+
+impl<'a> Placement<'a> {
+    fn new(story: &'a Story, width: i32) -> Placement<'a> {
+        let is_wide = width > WIDTH;
+        let mut placement = Placement {
+            story,
+            span: (if is_wide { NAME_COLUMN } else { 0 }, width),
+            lanes: Vec::new(),
+            steps: Vec::new(),
+            axis_y: GAP,
+        };
+
+        for (index, lane) in at_most(MAX_ITEMS, &story.lanes).iter().enumerate() {
+            let bar = if lane.periods.is_empty() { 0 } else { BAR };
+            let mut top = placement.axis_y;
+            let name = if is_wide {
+                let lines = Font::regular(INK).wrap(&lane.name, NAME_COLUMN - 2 * GAP, 2);
+                Caption::new(lines, 0, top + GAP, false)
+            } else {
+                let name = Caption::new(Font::bold(INK).wrap(&lane.name, width, 1), 0, top, false);
+                top += LINE + ARROWHEAD;
+                name
+            };
+
+            let mut bottom = name.frame.bottom.max(top + bar);
+            for step in at_most(MAX_ITEMS, &story.steps)
+                .iter()
+                .filter(|step| step.lane == index)
+            {
+                let placed = placement.place(step, top + bar + GAP);
+                bottom = bottom.max(placed.caption.frame.bottom);
+                placement.steps.push(placed);
+            }
+            placement.lanes.push(PlacedLane {
+                name,
+                top,
+                bottom: top + bar,
+            });
+            placement.axis_y = bottom + LANE_GAP;
+        }
+        placement
+    }
+
+    /// Puts a step's label beside its dot, in the first free row from `top` down.
+    fn place(&self, step: &'a Step, mut top: i32) -> PlacedStep<'a> {
+        let (start, end) = self.span;
+        let x = self.x_of(step.at).clamp(start + RADIUS, end - RADIUS);
+        let font = match step.tone {
+            Tone::Failed => Font::bold(Tone::Failed.ink()),
+            _ => Font::regular(INK),
+        };
+
+        let (left, right) = (x - RADIUS - GAP, x + RADIUS + GAP);
+        let fits_on_right = font.fit(&step.text, 2 * end).width() <= end - right;
+        let is_on_left = !fits_on_right && left - start > end - right;
+        let (anchor, room) = if is_on_left {
+            (left, left - start)
+        } else {
+            (right, end - right)
+        };
+
+        loop {
+            let caption = Caption::new(
+                font.wrap(&step.text, room, MAX_LINES),
+                anchor,
+                top,
+                is_on_left,
+            );
+            let placed = PlacedStep { step, x, caption };
+            match self
+                .steps
+                .iter()
+                .find(|other| other.extent().overlaps(placed.extent()))
+            {
+                Some(other) => top = other.extent().bottom + GAP,
+                None => return placed,
+            }
+        }
+    }
+
+    fn x_of(&self, time: f64) -> i32 {
+        let length = if self.story.length > 0.0 {
+            self.story.length
+        } else {
+            1.0
+        };
+        Axis::with_ticks(-MARGIN * length..(1.0 + MARGIN) * length, Vec::new())
+            .map(&time, self.span)
+    }
+
+    /// Ties a step's dot to its lane's bar, and draws its arrow.
+    fn draw_lines<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        placed: &PlacedStep,
+    ) -> Drawn<B> {
+        let (x, color) = (placed.x, placed.step.tone.color());
+        let lane = &self.lanes[placed.step.lane];
+        let mut own = (placed.y() - RADIUS, placed.y() + RADIUS);
+        if lane.top < lane.bottom {
+            own = (lane.top, lane.bottom);
+            canvas.area.draw(&PathElement::new(
+                [(x, lane.bottom), (x, placed.y())],
+                stroke(color, 1.0),
+            ))?;
         }
 
-        self.draw_scale(canvas, top + SCALE_ROW / 2 - GAP / 2)?;
-        top += SCALE_ROW + GAP;
+        let Some(arrow @ (Arrow::From(other) | Arrow::To(other))) = placed.step.arrow else {
+            return Ok(());
+        };
+        let Some(other) = self.lanes.get(other) else {
+            return Ok(());
+        };
+        let (own_top, own_bottom) = own;
+        let (here, there) = if other.top > own_top {
+            (own_bottom, other.top)
+        } else {
+            (own_top, other.bottom)
+        };
+        let (tail, tip) = match arrow {
+            Arrow::From(_) => (there, here),
+            Arrow::To(_) => (here, there),
+        };
 
-        for (number, step) in (1..).zip(self.steps()) {
-            let mut y = top + RADIUS;
-            draw_number(canvas, (RADIUS, y), number, step.tone)?;
-            for line in step.lines() {
-                canvas.write((INDENT, y), HPos::Left, &line)?;
-                y += LINE + PX;
+        let neck = tip - ARROWHEAD * (tip - tail).signum();
+        canvas.layout.add_line(&[(x, tail), (x, neck)]);
+        canvas.area.draw(&PathElement::new(
+            [(x, tail), (x, neck)],
+            stroke(color, 1.5),
+        ))?;
+        canvas.area.draw(&Polygon::new(
+            [(x - RADIUS, neck), (x + RADIUS, neck), (x, tip)],
+            color,
+        ))
+    }
+
+    fn draw_period<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        lane: &PlacedLane,
+        period: &Period,
+    ) -> Drawn<B> {
+        const UNDERLINE: i32 = 3 * PX;
+        const INSET: Spot = Spot::new(7, 0);
+
+        let left = self.x_of(period.from).min(canvas.width - MIN_PERIOD);
+        let right = self.x_of(period.to).max(left + MIN_PERIOD);
+        let bar = Frame::between((left, lane.top), (right, lane.bottom));
+        canvas.fill(bar, period.tone.tint().color)?;
+        canvas.tooltip(bar, period.label.clone());
+
+        let mut font = Font::regular(period.tone.ink());
+        if period.is_stale {
+            font = Font::bold(Tone::Failed.ink());
+            canvas.fill(
+                Frame {
+                    top: bar.bottom - UNDERLINE,
+                    ..bar
+                },
+                Tone::Failed.color(),
+            )?;
+        }
+
+        // If an arrow crosses the start of the bar, the label moves past it.
+        let label = font.fit(&period.label, WIDTH / 2);
+        let room = left..right - label.width() - INSET.right * PX;
+        let starts = [left]
+            .into_iter()
+            .chain(self.steps.iter().map(|placed| placed.x));
+        for x in starts.filter(|x| room.contains(x)) {
+            if canvas.label((x, lane.top + BAR / 2), &[INSET], &label)? {
+                break;
             }
-            top += step.height();
+        }
+        Ok(())
+    }
+
+    /// Draws the time axis, with a tick for each step whose time has room. Failures go first.
+    fn draw_axis<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let ((start, end), y) = (self.span, self.axis_y);
+        let style = stroke(SOFT, 1.0);
+        canvas
+            .area
+            .draw(&PathElement::new([(start, y), (end, y)], style))?;
+
+        for placed in self
+            .steps
+            .iter()
+            .sorted_by_key(|placed| (Reverse(placed.step.tone == Tone::Failed), placed.x))
+        {
+            let label = Font::regular(SOFT).fit(&placed.step.time, WIDTH / 4);
+            let x = placed
+                .x
+                .clamp(label.width() / 2 + PX, end - label.width() / 2 - PX);
+            if canvas.label((x, y), &[Spot::new(0, 17)], &label)? {
+                canvas.area.draw(&PathElement::new(
+                    [(placed.x, y), (placed.x, y + GAP)],
+                    style,
+                ))?;
+            }
         }
         Ok(())
     }
 }
 
-impl Story {
-    fn lanes(&self) -> &[Lane] {
-        at_most(MAX_STEPS, &self.lanes)
+impl PlacedStep<'_> {
+    fn y(&self) -> i32 {
+        self.caption.frame.top + LINE / 2
     }
 
-    fn steps(&self) -> &[Step] {
-        at_most(MAX_STEPS, &self.steps)
-    }
-
-    fn lane_height(&self, lane: usize) -> i32 {
-        let has_pins = self.steps().iter().any(|step| step.lane == lane);
-        NAME_ROW + BAR + GAP + if has_pins { PIN_ROW } else { GAP }
-    }
-
-    fn x_of(&self, time: f64) -> i32 {
-        let length = if self.length > 0.0 { self.length } else { 1.0 };
-        let shown = -SURROUNDINGS * length..(1.0 + SURROUNDINGS) * length;
-        Axis::with_ticks(shown, Vec::new()).map(&time, (0, WIDTH))
-    }
-
-    /// The pins of a lane from left to right, with heads that do not touch.
-    fn pins(&self, lane: usize) -> Vec<Pin> {
-        const DISTANCE: i32 = 2 * RADIUS + 3 * PX;
-
-        let mut pins = Vec::new();
-        for (number, step) in (1..).zip(self.steps()) {
-            if step.lane == lane && pins.len() < MAX_PINS {
-                let x = self.x_of(step.at);
-                pins.push(Pin {
-                    number,
-                    tone: step.tone,
-                    x,
-                    head_x: x,
-                });
-            }
+    /// Returns the room for the dot and the label together.
+    fn extent(&self) -> Frame {
+        let text = self.caption.frame;
+        Frame {
+            left: text.left.min(self.x - RADIUS) - GAP,
+            right: text.right.max(self.x + RADIUS) + GAP,
+            ..text
         }
-        pins.sort_by_key(|pin| pin.x);
-
-        let mut leftmost = RADIUS;
-        for pin in &mut pins {
-            pin.head_x = pin.head_x.max(leftmost);
-            leftmost = pin.head_x + DISTANCE;
-        }
-        let mut rightmost = WIDTH - RADIUS;
-        for pin in pins.iter_mut().rev() {
-            pin.head_x = pin.head_x.min(rightmost);
-            rightmost = pin.head_x - DISTANCE;
-        }
-        pins
-    }
-
-    /// Draws the periods and the pins of a lane whose bar begins at `top`.
-    fn draw_lane<B: DrawingBackend>(
-        &self,
-        canvas: &mut Canvas<B>,
-        position: usize,
-        top: i32,
-    ) -> Drawn<B> {
-        let bottom = top + BAR;
-        let base = PathElement::new([(0, bottom), (WIDTH, bottom)], stroke(SOFT.mix(0.3), 1.0));
-        canvas.area.draw(&base)?;
-
-        let mut bars = Vec::new();
-        for period in at_most(MAX_STEPS, &self.lanes[position].periods) {
-            let left = self.x_of(period.from).min(WIDTH - MIN_PERIOD);
-            // The gap separates periods of one color.
-            let right = (self.x_of(period.to) - PX).max(left + MIN_PERIOD);
-            let frame = Frame::between((left, top), (right, bottom));
-            draw_period(canvas, frame, period.tone)?;
-            bars.push((frame, period));
-        }
-
-        let pins = self.pins(position);
-        for pin in &pins {
-            let head_y = bottom + PIN_ROW - RADIUS;
-            let head = (pin.head_x, head_y);
-            let needle = [
-                (pin.x, top),
-                (pin.x, bottom + 2 * PX),
-                (pin.head_x, head_y - RADIUS),
-            ];
-            canvas.layout.add_line(&needle);
-            let needle = PathElement::new(needle, stroke(pin.tone.ink(), 1.5));
-            canvas.area.draw(&needle)?;
-            draw_number(canvas, head, pin.number, pin.tone)?;
-        }
-
-        label_periods(canvas, &bars, &pins)
-    }
-
-    /// Draws a line as long as the story, with its length in the middle.
-    fn draw_scale<B: DrawingBackend>(&self, canvas: &mut Canvas<B>, y: i32) -> Drawn<B> {
-        const SERIF: i32 = 4 * PX;
-
-        if self.length <= 0.0 {
-            return Ok(());
-        }
-
-        let label = Font::regular(SOFT).fit(&self.length_text, WIDTH / 2);
-        let middle = WIDTH / 2;
-        let clearance = label.width() / 2 + GAP;
-        let halves = [
-            (self.x_of(0.0), middle - clearance),
-            (self.x_of(self.length), middle + clearance),
-        ];
-        for (end, inner) in halves {
-            let half = [(end, y - SERIF), (end, y + SERIF), (end, y), (inner, y)];
-            let half = PathElement::new(half, stroke(SOFT, 1.0));
-            canvas.area.draw(&half)?;
-        }
-        canvas.write((middle, y), HPos::Center, &label)
     }
 }
 
-impl Step {
-    fn lines(&self) -> Vec<Label> {
-        let font = match self.tone {
-            Tone::Neutral => Font::regular(INK),
-            tone => Font::bold(tone.ink()),
+impl Caption {
+    fn new(lines: Vec<Label>, x: i32, top: i32, is_right_aligned: bool) -> Caption {
+        let width = lines.iter().map(Label::width).max().unwrap_or(0);
+        let far_x = if is_right_aligned {
+            x - width
+        } else {
+            x + width
         };
-        font.wrap(&self.text, WIDTH - INDENT, MAX_LINES)
-    }
-
-    fn height(&self) -> i32 {
-        rows(self.lines().len().max(1), LINE + PX) + 9 * PX
-    }
-}
-
-/// A tint would hide a short period.
-fn draw_period<B: DrawingBackend>(canvas: &Canvas<B>, frame: Frame, tone: Tone) -> Drawn<B> {
-    let style = if frame.width() <= 2 * MIN_PERIOD {
-        tone.color().filled()
-    } else {
-        tone.tint()
-    };
-    let corners = [(frame.left, frame.top), (frame.right, frame.bottom)];
-    canvas.area.draw(&Rectangle::new(corners, style))
-}
-
-/// Writes the label of each period into it, or else beside it, if that space is empty.
-fn label_periods<B: DrawingBackend>(
-    canvas: &mut Canvas<B>,
-    bars: &[(Frame, &Period)],
-    pins: &[Pin],
-) -> Drawn<B> {
-    let mut too_short = Vec::new();
-    for &(frame, period) in bars {
-        let label = Font::regular(period.tone.ink()).fit(&period.label, WIDTH / 2);
-        if !label_inside(canvas, frame, &label, pins)? {
-            too_short.push((frame, label));
-        }
-        canvas.layout.add_mark(frame);
-        canvas.tooltip(frame, period.label.clone());
-    }
-
-    for (frame, label) in too_short {
-        let y = frame.top + BAR / 2;
-        if !canvas.label((frame.right, y), &[AFTER], &label)? {
-            canvas.label((frame.left, y), &[BEFORE], &label)?;
+        let frame = Frame::between((x, top), (far_x, top + rows(lines.len().max(1), LINE)));
+        Caption {
+            lines,
+            frame,
+            is_right_aligned,
         }
     }
-    Ok(())
-}
 
-/// Writes a label at the start of a frame, or after the first pin that leaves room for it. Returns
-/// whether there was room.
-fn label_inside<B: DrawingBackend>(
-    canvas: &mut Canvas<B>,
-    frame: Frame,
-    label: &Label,
-    pins: &[Pin],
-) -> Drawn<B, bool> {
-    let room = frame.left..frame.right - label.width() - AFTER.right * PX;
-    let starts = once(frame.left).chain(pins.iter().map(|pin| pin.x));
-
-    for x in starts.filter(|x| room.contains(x)) {
-        if canvas.label((x, frame.top + BAR / 2), &[AFTER], label)? {
-            return Ok(true);
-        }
+    /// Writes the text on an opaque background, so that no line runs through it.
+    fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
+        let Frame {
+            left, top, right, ..
+        } = self.frame;
+        let (x, align) = if self.is_right_aligned {
+            (right, HPos::Right)
+        } else {
+            (left, HPos::Left)
+        };
+        canvas.fill(self.frame, PAPER)?;
+        canvas.write_lines((x, top), align, &self.lines)
     }
-    Ok(false)
-}
-
-fn draw_number<B: DrawingBackend>(
-    canvas: &mut Canvas<B>,
-    center: Point,
-    number: usize,
-    tone: Tone,
-) -> Drawn<B> {
-    let disc = Circle::new(center, RADIUS, tone.ink().filled());
-    canvas.area.draw(&disc)?;
-
-    let label = Font::bold(PAPER).fit(&number.to_string(), 2 * RADIUS);
-    canvas.write(center, HPos::Center, &label)
 }

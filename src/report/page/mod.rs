@@ -181,14 +181,18 @@ impl PageContent {
 
 /// The words of a part beside its chart, and its table below them.
 fn part(part: &Part) -> Markup {
-    // The title of a read continues with its details, which would fill four bold lines.
-    let (title, subtitle) = part.title.split_once(": ").unwrap_or((&part.title, ""));
+    // A story's chart already has its title and all of its lines.
+    if let Some(chart) = &part.chart
+        && chart.title == part.title
+    {
+        return gallery::figure(chart);
+    }
 
     html! {
         div .part {
             @if let Some(chart) = &part.chart { (gallery::figure(chart)) }
             section {
-                (heading(title, subtitle))
+                (heading(&part.title, ""))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
             }
         }

@@ -161,7 +161,14 @@ impl RunSummary {
         let breakdown = sheet.breakdown(run, Extent::Usual);
         let tables = match extent {
             Extent::Usual => tables::usual(run, &sheet, breakdown.as_ref()),
-            Extent::WithTradeOffs => tables::usual(run, &Sheet::new(run, extent), None),
+            Extent::WithTradeOffs => {
+                // A fix's name already says what changes.
+                let mut sheet = Sheet::new(run, extent);
+                for subject in &mut sheet.subjects {
+                    subject.mechanism.clear();
+                }
+                tables::usual(run, &sheet, None)
+            }
             Extent::Everything => tables::everything(run, &Sheet::new(run, extent)),
         };
 

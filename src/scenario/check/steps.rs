@@ -460,7 +460,7 @@ fn different_items_error(
     let needed = items_of(earlier) * usize::from(step.key.of);
     Some(Diagnostic::new_with_help(
         format!(
-            "keys that change together must be equally many, but {} and {}",
+            "namespaces that change together need the same number of keys, but {} and {}",
             describe(earlier),
             describe(step)
         ),

@@ -329,6 +329,7 @@ impl ResolvedCases {
         self.inputs.push(CaseInputs {
             system_values: values_of_case(&document),
             presets: draft.systems.presets(),
+            unmodified_systems: draft.systems.unmodified(&document),
             settings,
             document: Arc::clone(source),
         });

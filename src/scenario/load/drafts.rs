@@ -10,7 +10,7 @@ use super::placements::Placements;
 use super::settings::{Flags, Setting};
 use super::sweep::{Axis, SweepPoint, count_points, join_labels, points, read_axes, read_sources};
 use super::systems::{Systems, is_system_path, remove_system_keys, system_names};
-use super::variants::{VariantPatch, check_may_differ, read_variants};
+use super::variants::{VariantPatch, check_may_differ, move_to_end_of_variant, read_variants};
 use super::{SWEEP, SourceText, VARIANTS, read_limits, regions};
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::resolve::unknown_names::with_unknown_names;
@@ -157,7 +157,10 @@ impl<'s> Layers<'s> {
         self.max_cases = read_limits(&preview)?.cases;
 
         let mut tables = self.texts.root().clone();
-        cases.apply(&mut tables)?;
+        for edit in &cases.edits {
+            edit.apply(&mut tables)?;
+            move_to_end_of_variant(&edit.path, &mut tables);
+        }
         let table = |key| {
             tables
                 .get(key)

@@ -29,7 +29,7 @@ mod variants;
 mod warnings;
 mod workloads;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use edgelag_base::Bytes;
@@ -102,6 +102,8 @@ pub struct CaseInputs {
     pub system_values: Vec<SystemValue>,
     /// The preset of each namespace that has one, by namespace name.
     pub presets: BTreeMap<String, &'static Preset>,
+    /// The namespaces that use a system without changing any of its settings.
+    unmodified_systems: BTreeSet<String>,
     /// The assignments that select it from its sweep.
     settings: Vec<String>,
     /// The merged text that warnings point into, shared by all points of a sweep.

@@ -1,5 +1,7 @@
 //! A single case of a scenario, extracted so that it can be changed and rerun.
 
+use std::collections::BTreeSet;
+
 use serde::de::DeserializeOwned;
 
 use edgelag_model::case::Case;
@@ -8,6 +10,7 @@ use edgelag_model::replication::CustomPolicies;
 use super::cases::resolve_drafts;
 use super::drafts::Layers;
 use super::settings::{Flags, Setting};
+use super::systems::WORKLOAD_KEYS;
 use super::{Scenario, SourceText, VARIANTS, Variant, load};
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
@@ -21,21 +24,23 @@ pub struct SingleCase {
     pub settings: Vec<String>,
     /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
     variant: Option<String>,
+    unmodified_systems: BTreeSet<String>,
 }
 
 impl Scenario {
     /// Extracts the case at this index.
     pub fn single_case(&self, index: usize) -> SingleCase {
         match self.variants.get(index) {
-            Some(variant) => Scenario::variant_case(variant),
+            Some(variant) => self.variant_case(index, variant),
             None => self.sweep_case(index),
         }
     }
 
-    fn variant_case(variant: &Variant) -> SingleCase {
+    fn variant_case(&self, index: usize, variant: &Variant) -> SingleCase {
         SingleCase {
             text: variant.merged_toml.clone(),
             settings: Vec::new(),
+            unmodified_systems: self.inputs[index].unmodified_systems.clone(),
             variant: variant.is_in_table.then(|| variant.name.clone()),
         }
     }
@@ -45,6 +50,7 @@ impl Scenario {
             text: self.merged_toml.clone(),
             settings: self.inputs[index].settings.clone(),
             variant: None,
+            unmodified_systems: self.inputs[index].unmodified_systems.clone(),
         }
     }
 }
@@ -77,11 +83,42 @@ impl SingleCase {
 
         let mut drafts = Vec::new();
         for (name, assignments) in variants {
+            // The text has its systems merged in, so even an unmodified one must be cleared first.
+            let assignments: Vec<String> = assignments
+                .iter()
+                .flat_map(|assignment| self.clearing_store(assignment))
+                .collect();
             let all_assignments = self.settings.iter().chain(&assignments);
             let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
             drafts.extend(Layers::read(&source, &settings)?.drafts(name, files)?);
         }
         resolve_drafts(&drafts, &[], policies)
+    }
+
+    /// Returns the assignments that move a namespace to another system, without carrying over any
+    /// settings that the user made for the old one.
+    pub fn assignments_to_switch(&self, namespace: &str, system: &str) -> Vec<String> {
+        let assignment = format!("namespace.{}.system={system}", quoted(namespace));
+        if self.unmodified_systems.contains(namespace) {
+            return vec![assignment];
+        }
+        self.clearing_store(&assignment)
+    }
+
+    /// Expands `namespace.NAME.system=…` to start from an empty namespace with the same data.
+    fn clearing_store(&self, assignment: &str) -> Vec<String> {
+        let Some(namespace) =
+            split_assignment(assignment).and_then(|(path, _)| path.strip_suffix(".system"))
+        else {
+            return vec![assignment.to_owned()];
+        };
+
+        let mut assignments = vec![format!("{namespace}=off"), assignment.to_owned()];
+        for key in WORKLOAD_KEYS {
+            let path = format!("{namespace}.{key}");
+            assignments.extend(self.toml_at(&path).map(|value| format!("{path}={value}")));
+        }
+        assignments
     }
 
     /// Rewrites an assignment for this case so that the user can apply it to the whole scenario. If

@@ -3,7 +3,7 @@
 //! The system is the lowest layer of its namespace, but any layer can name it. So all patches are
 //! applied twice: first to learn the systems, then on top of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edgelag_base::Problem;
 use edgelag_model::cache::Tier;
@@ -21,7 +21,7 @@ use crate::text::{
 const SYSTEM: &str = "system";
 
 /// The keys of a namespace that describe its data, not its store.
-const WORKLOAD_KEYS: [&str; 3] = ["keys", "source", "visibility"];
+pub(super) const WORKLOAD_KEYS: [&str; 3] = ["keys", "source", "visibility"];
 
 /// The systems of the namespaces of a scenario.
 #[derive(Default)]
@@ -36,6 +36,8 @@ struct NamespaceSystem {
     name: String,
     /// The table of the namespace before any patch.
     store: Node,
+    /// If an edit removes the namespace and a later one redefines it: the table that it had first.
+    replaced_store: Option<Node>,
 }
 
 impl Systems {
@@ -72,6 +74,7 @@ impl Systems {
                 },
                 name: name.to_owned(),
                 store,
+                replaced_store: read_replaced_store(&entry.key, patch, document, files)?,
             });
         }
 
@@ -88,19 +91,40 @@ impl Systems {
             .collect()
     }
 
+    /// Returns the namespaces whose store, in the finished `document`, comes from a system alone.
+    pub(super) fn unmodified(&self, document: &Document) -> BTreeSet<String> {
+        let is_unmodified = |system: &&NamespaceSystem| {
+            let path = format!("namespace.{}", quoted(&system.namespace.key));
+            document.entries(&path).all(|entry| {
+                WORKLOAD_KEYS.contains(&entry.key.as_str()) || is_inherited(entry, &system.store)
+            })
+        };
+        self.namespaces
+            .iter()
+            .filter(is_unmodified)
+            .map(|system| system.namespace.key.clone())
+            .collect()
+    }
+
     /// Applies an edit to a scenario whose namespaces begin as their systems.
     pub(super) fn apply(&self, edit: &Edit, root: &mut Node) -> Result<(), Diagnostic> {
         // An earlier edit may have removed a namespace that this one defines anew.
         for NamespaceSystem {
-            namespace, store, ..
+            namespace,
+            store,
+            replaced_store,
+            ..
         } in &self.namespaces
         {
             let existing = root
                 .get("namespace")
                 .and_then(|all| all.get(&namespace.key));
-            if existing.is_none_or(Node::is_off) {
-                namespace_edit(namespace, store.clone()).apply(root)?;
-            }
+            let store = match existing {
+                None => replaced_store.as_ref().unwrap_or(store),
+                Some(node) if node.is_off() => store,
+                Some(_) => continue,
+            };
+            namespace_edit(namespace, store.clone()).apply(root)?;
         }
         edit.apply(root)
     }
@@ -181,6 +205,46 @@ pub(super) fn is_system_path(path: &[Segment]) -> bool {
         [namespace, SYSTEM] => !Shape::scenario().has_field(namespace),
         _ => false,
     }
+}
+
+/// Returns true if all of an entry's values still point into the text of the `original` table.
+fn is_inherited(entry: &Entry, original: &Node) -> bool {
+    original.get(&entry.key).is_some_and(|original| {
+        let mut children = entry.node.as_table().into_iter().flatten();
+        entry.node.span == original.span && children.all(|child| is_inherited(child, original))
+    })
+}
+
+/// Reads the system that a namespace has until `patch` removes it, if it does. Earlier edits such as
+/// `ttl=30s` refer to that system, and may mean nothing in the final one.
+fn read_replaced_store(
+    namespace: &str,
+    patch: &Patch,
+    document: &mut Document,
+    files: &Files,
+) -> Result<Option<Node>, LoadError> {
+    let is_removal = |edit: &Edit| {
+        edit.value.is_off()
+            && edit
+                .path
+                .iter()
+                .map(|segment| segment.key.as_str())
+                .eq(["namespace", namespace])
+    };
+    let Some(removal) = patch.edits.iter().position(is_removal) else {
+        return Ok(None);
+    };
+
+    let earlier = Patch {
+        edits: patch.edits[..removal].to_vec(),
+    }
+    .preview(document);
+    let reference = earlier
+        .get(&format!("namespace.{}", quoted(namespace)))
+        .and_then(system_reference);
+    reference
+        .map(|reference| read_store(reference, document, files, &mut Chain::default()))
+        .transpose()
 }
 
 fn system_reference(table: &Node) -> Option<&Node> {

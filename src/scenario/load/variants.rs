@@ -2,8 +2,8 @@
 
 use super::patch::{Edit, Patch};
 use crate::text::{
-    Diagnostic, Diagnostics, Entry, Node, Segment, SimilarNames, SourceRange, Table, check_name,
-    parse_quoted_path,
+    Diagnostic, Diagnostics, Entry, Node, Segment, SimilarNames, SourceRange, Table, Value,
+    check_name, parse_quoted_path,
 };
 
 /// Keys that cannot differ between the cases of a comparison.
@@ -53,6 +53,30 @@ pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostic
 
     Diagnostics::check(errors)?;
     Ok(variants)
+}
+
+/// Moves `variant.NAME.KEY` behind the variant's other keys. They apply in order, so a flag that
+/// replaces an early one could otherwise be undone by a later one.
+pub(super) fn move_to_end_of_variant(path: &[Segment], root: &mut Node) {
+    fn child<'a>(node: &'a mut Node, segment: &Segment) -> Option<&'a mut Node> {
+        match &mut node.value {
+            Value::Table(table) => table.get_mut(&segment.key),
+            _ => None,
+        }
+    }
+
+    if let [section, name, key] = path
+        && section.key == super::VARIANTS
+        && let Some(variant) = child(root, section).and_then(|all| child(all, name))
+        && let Value::Table(table) = &mut variant.value
+        && let Some(node) = table.take(&key.key)
+    {
+        table.push(Entry {
+            key: key.key.clone(),
+            key_span: key.span.clone(),
+            node,
+        });
+    }
 }
 
 fn too_few_variants_error(variants: &Table, span: &SourceRange) -> Diagnostic {

@@ -9,7 +9,6 @@ use edgelag_base::{Duration, FlowIx, LocationIx, NamespaceIx, PopulationIx, Span
 use edgelag_model::case::{
     Flow, FlowStep, ItemKey, Namespace, Population, Requirement, StepRef, Stream,
 };
-use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::{Mix, OpKind};
 
 use crate::check::names::find_namespace;
@@ -55,7 +54,7 @@ impl ClientDrafts<'_> {
         let changes: Vec<Flow> = drafts.iter().map(|(_, flow)| flow.clone()).collect();
         for (spec, mut flow) in drafts {
             for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
-                if depends_on_read(&flow.steps[index], file) {
+                if is_checked(&flow.steps[index], file) {
                     flow.steps[index].requirement =
                         resolve_requirement(&flow, index, step.get_ref(), &changes, errors);
                 }
@@ -179,6 +178,7 @@ impl FlowResolver<'_, '_> {
             kind: operation.kind,
             at,
             named_session: spec.session.value().and_then(first_with),
+            session_name: spec.session.value().cloned(),
             after: spec.after.value().cloned(),
             keys: spec.keys.value().copied().unwrap_or(1),
             item_draw: 0,
@@ -200,15 +200,11 @@ pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     }
 }
 
-/// Returns true if a step's outcome depends on the version that its client reads.
-fn depends_on_read(step: &FlowStep, file: &ScenarioFile) -> bool {
-    let namespace = file.namespace_at(step.namespace);
+/// Returns true if a step must build on what earlier steps wrote or saw.
+fn is_checked(step: &FlowStep, file: &ScenarioFile) -> bool {
     match step.kind {
         OpKind::Read => true,
-        OpKind::Update => {
-            !namespace.merges_writes()
-                && !matches!(namespace.updates.value(), Some(UpdatesSpec::AtOwner))
-        }
+        OpKind::Update => !file.namespace_at(step.namespace).merges_writes(),
         OpKind::Write | OpKind::Delete => false,
     }
 }

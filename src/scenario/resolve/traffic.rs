@@ -184,19 +184,22 @@ impl TrafficContext<'_> {
             };
             errors.extend(self.schedule_conflict(&rate));
 
+            let nanos = interval.as_nanos() as f64 / self.file.traffic_factor();
             let process = ArrivalProcess::Scheduled {
-                interval,
+                interval: Duration::from_nanos_f64(nanos.max(1.0)),
                 keys: self.keys.count() as u32,
             };
-            traffic.streams.retain(|stream| stream.per_second > 0.0);
-            traffic.streams.extend(self.at.iter().map(|&location| {
-                Stream::new(
-                    location,
-                    process.clone(),
-                    Mix::only(rate.kind),
-                    self.duration,
-                )
-            }));
+            let mix = Mix::only(rate.kind);
+            for (&location, _) in
+                zip(self.at, self.rate_factors()).filter(|&(_, factor)| factor > 0.0)
+            {
+                traffic
+                    .streams
+                    .retain(|stream| stream.location != location || stream.per_second > 0.0);
+                traffic
+                    .streams
+                    .push(Stream::new(location, process.clone(), mix, self.duration));
+            }
             traffic.mix = overall_mix(&traffic.streams);
         }
     }

@@ -41,6 +41,9 @@ impl FlowChecker<'_> {
         let steps = &self.case.flows[running.flow].steps;
         let step = &steps[running.step()];
         let earlier = step.requirement?.step;
+        if self.case.updates_at_owner(step) {
+            return None;
+        }
 
         // The earlier step may have had fewer keys.
         let version = *running.versions[earlier].get(nth)?;

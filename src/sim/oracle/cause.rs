@@ -75,26 +75,6 @@ impl Cause {
         }
     }
 
-    /// A short description for reports.
-    pub const fn description(self) -> &'static str {
-        match self {
-            Cause::EdgeCache => "valid entry of the edge cache",
-            Cause::UpperCache => "valid entry of the upper cache",
-            Cause::NegativeEntry => "\"not found\" in a cache",
-            Cause::Revalidating => "expired entry served while refreshing",
-            Cause::Coalesced => "coalesced with a fetch older than the write",
-            Cause::ReplicaBehind => "replica behind",
-            Cause::StaleIfError => "expired entry served when fetching failed",
-            Cause::LocalCache => "valid entry of the local cache",
-            Cause::LostWrite => "write lost with a replica",
-            Cause::ChangeStream => "change not arrived from the source",
-            Cause::Promotion => "write lost in a promotion",
-            Cause::WrongClock => "write discarded by a wrong clock",
-            Cause::Overwritten => "replaced by an older change",
-            Cause::PastRead => "read of the past",
-        }
-    }
-
     /// Whether the missed write is lost, so that reads stay stale until the key is written again.
     pub const fn is_loss(self) -> bool {
         matches!(

@@ -40,6 +40,8 @@ pub struct Record {
     pub key: KeyId,
     /// A read, a write or a delete.
     pub kind: OpKind,
+    /// Whether this is the get or the put of a get-modify-put.
+    pub is_part_of_update: bool,
     /// Whether the operation, or the update that it belongs to, began after the warm-up.
     pub measured: bool,
     /// When the client sent this attempt.

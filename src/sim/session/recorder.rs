@@ -170,6 +170,7 @@ impl Recorder {
             location: user.location,
             key: arrival.key,
             kind,
+            is_part_of_update: arrival.kind == OpKind::Update && phase == Phase::Reading,
             measured: case.measures(arrival.at),
             begun: arrival.at,
             state: SENT,

@@ -5,16 +5,17 @@ use serde::{Deserialize, Serialize};
 use edgelag_api::fixes::{Depth, FixBench};
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_explain::{
-    Explanation, FixComparison, FixPlan, ReadSelector, Selection, TrialContext, Why, pick,
+    Example, Explanation, FixComparison, FixPlan, Narrative, ReadSelector, Selection, TrialContext,
+    pick,
 };
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
-use edgelag_sim::{StepKind, record_trial, trace_key};
+use edgelag_sim::{record_trial, trace_key};
 
 use crate::playground::error::RequestError;
 use crate::playground::lessons::lessons;
 use crate::playground::scenario_text::ScenarioText;
-use crate::recording::{Recording, RecordingSelector, city, record};
+use crate::recording::{Recording, RecordingSelector, record};
 
 /// A stale read, as the moving world names it.
 #[derive(Debug, Deserialize)]
@@ -46,28 +47,12 @@ pub(super) struct ExplainedRead {
     fixes: Vec<String>,
 }
 
-/// What the moving world shows.
-#[derive(Debug, Serialize)]
-pub(super) struct Playback {
-    #[serde(flatten)]
-    recording: Recording,
-    takeovers: Vec<Takeover>,
-}
-
-/// A backup becomes the primary.
-#[derive(Debug, Serialize)]
-struct Takeover {
-    at_ns: i64,
-    /// The position of the new primary in [`Recording::locations`].
-    location: u16,
-}
-
 /// Records the first trial of the first case that has something to show; of a lesson, the read that
 /// it explains. With other settings, a lesson shows the same key at the same time.
 ///
 /// # Errors
 /// No case can be recorded.
-pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestError> {
+pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, RequestError> {
     let selector = match lessons().iter().find(|it| it.name == scenario.name) {
         Some(lesson) if lesson.scenario == scenario.text => lesson.selector(),
         Some(lesson) => lesson.selector_of_same_events()?,
@@ -89,40 +74,13 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Playback, RequestE
     for case in &cases {
         match record(case, 0, &selector) {
             Ok(recording) if recording.featured.is_some() || cases.len() == 1 => {
-                let takeovers = takeovers(case, &recording)?;
-                return Ok(Playback {
-                    recording,
-                    takeovers,
-                });
+                return Ok(recording);
             }
             Ok(_) => failure = RequestError::NoStaleRead,
             Err(error) => failure = error.into(),
         }
     }
     Err(failure)
-}
-
-/// The takeovers during a recording.
-fn takeovers(case: &Case, recording: &Recording) -> Result<Vec<Takeover>, RequestError> {
-    // Finding them takes another run of the trial, which is only worth it after a fault.
-    if recording.faults.is_empty() {
-        return Ok(Vec::new());
-    }
-
-    let namespace = namespace_named(case, &recording.namespace).ok_or(RequestError::UnknownRead)?;
-    let traced = trace_key(case, recording.trial, namespace, KeyId(recording.key))?;
-
-    let mut takeovers = Vec::new();
-    for step in &traced.trace.steps {
-        let at_ns = step.at.signed_nanos();
-        if let StepKind::Promoted { replica, .. } = step.what
-            && (recording.from_ns..recording.until_ns).contains(&at_ns)
-        {
-            let location = case.namespaces[namespace].placement.at[replica].0;
-            takeovers.push(Takeover { at_ns, location });
-        }
-    }
-    Ok(takeovers)
 }
 
 fn namespace_named(case: &Case, name: &str) -> Option<NamespaceIx> {
@@ -155,6 +113,7 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
         trial: read.trial,
     };
     let explanation = Explanation::new(&trial_context, &traced.history, picks[0]);
+    let example = Example::StaleRead(Box::new(explanation));
 
     let mut fixes = None;
     if read.with_fixes {
@@ -168,48 +127,24 @@ pub(super) fn explain(read: &StaleRead) -> Result<ExplainedRead, RequestError> {
             threads: 1,
             on_progress: &|_| true,
         };
-        let plan = FixPlan::for_read(&trial_context, &history, &explanation);
+        let plan = FixPlan::new(&trial_context, &history, &example);
         fixes = bench.compare(&plan)?.map(|(fixes, _)| fixes);
     }
 
-    let why = Why {
-        scenario: &read.scenario.name,
-        trial_context: TrialContext {
-            case: &with_city_names(case),
-            ..trial_context
-        },
-        reads: std::slice::from_ref(&explanation),
-        flows: &[],
-        fixes: fixes.as_ref(),
-    };
-    Ok(ExplainedRead::new(&why, &explanation))
-}
-
-/// The explanation stands beside the map, which names cities.
-fn with_city_names(case: &Case) -> Case {
-    let mut named = case.clone();
-    for location in &mut named.locations {
-        if let Some(city) = city(&location.name) {
-            location.name = city.to_owned();
-        }
-    }
-    named
-}
-
-impl ExplainedRead {
-    fn new(why: &Why, read: &Explanation) -> ExplainedRead {
-        let story = why.story(read);
-        ExplainedRead {
-            heading: story.heading,
-            sentences: story.sentences,
-            svg: why.diagram(read),
-            verdict: why.fixes.and_then(|it| it.summary.lines.first().cloned()),
-            fixes: why
-                .fixes
-                .map(FixComparison::rows_in_words)
-                .unwrap_or_default(),
-        }
-    }
+    let narrative = Narrative::new(case, &example);
+    let story = narrative.to_story();
+    Ok(ExplainedRead {
+        heading: story.heading,
+        sentences: story.sentences,
+        svg: narrative.to_svg(),
+        verdict: fixes
+            .as_ref()
+            .and_then(|fixes| fixes.summary.lines.first().cloned()),
+        fixes: fixes
+            .as_ref()
+            .map(FixComparison::rows_in_words)
+            .unwrap_or_default(),
+    })
 }
 
 impl StaleRead {

@@ -14,7 +14,6 @@ mod story;
 
 pub use faults::RecordedFault;
 pub use locations::Location;
-pub(crate) use locations::city;
 pub use messages::{MessageKind, RecordedMessage};
 pub use operations::RecordedOperation;
 pub use stores::{Held, Store, StoreKind};
@@ -23,7 +22,7 @@ use serde::Serialize;
 use thiserror::Error;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
-use edgelag_explain::{ReadSelector, Selection, pick};
+use edgelag_explain::{KeyTimeline, ReadSelector, Selection, pick};
 use edgelag_model::case::Case;
 use edgelag_sim::{
     History, Step, StepKind, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
@@ -68,6 +67,15 @@ pub struct Recording {
     pub faults: Vec<RecordedFault>,
     /// The position of the selected read, or of a stale read that shows well why reads are stale.
     pub featured: Option<usize>,
+    takeovers: Vec<Takeover>,
+}
+
+/// A backup's promotion to primary.
+#[derive(Clone, Debug, Serialize)]
+struct Takeover {
+    at_ns: i64,
+    /// The new primary's position in [`Recording::locations`].
+    location: u16,
 }
 
 /// The part of a trial to record.
@@ -194,6 +202,19 @@ impl Recording {
             })
         });
 
+        let timeline = KeyTimeline::new(&case.namespaces[story.namespace], steps);
+        let start = steps
+            .first()
+            .map_or(period.from, |step| step.at.min(period.from));
+        let takeovers = timeline
+            .promotions
+            .iter()
+            .filter(|promotion| promotion.at >= period.from)
+            .map(|promotion| Takeover {
+                at_ns: promotion.at.signed_nanos(),
+                location: promotion.primary.location.0,
+            });
+
         Recording {
             case: case.label.clone(),
             trial,
@@ -203,7 +224,8 @@ impl Recording {
             until_ns: period.until.signed_nanos(),
             is_cut: cut.is_some(),
             locations: locations::locations(case, story.namespace),
-            stores: stores::stores(&case.namespaces[story.namespace], steps, period),
+            stores: stores::stores(&timeline, start, period),
+            takeovers: takeovers.collect(),
             messages,
             operations,
             commits: commits(steps, period.from),

@@ -118,7 +118,10 @@ fn is_read_back(flow: &Flow) -> bool {
         && read
             .requirement
             .is_some_and(|required| !required.by_version)
-        && flow.most_keys() == 1
+        && flow
+            .steps
+            .iter()
+            .all(|step| step.keys == 1 && step.item_draw == 0)
         && !flow.has_retries()
         && !flow.has_fallback()
 }

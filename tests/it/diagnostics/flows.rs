@@ -157,10 +157,8 @@ fn keys_of_clients_that_do_not_fit_steps() {
 /// The deployment and the visitors both use the namespaces, in opposite orders.
 #[test]
 fn numbers_of_keys_that_do_not_fit() {
-    let mut messages = errors_with(&[
-        &visit("key = 'script'"),
-        "steps = [{ read = 'pages', key = 'a' }, { read = 'pages', key = 'b' }]",
-    ]);
+    let mut messages =
+        errors_with(&["steps = [{ read = 'pages', key = 'a' }, { read = 'pages', key = 'b' }]"]);
 
     let more_assets = SITE.replace("assets = { keys.count = 10", "assets = { keys.count = 20");
     messages.add("20 assets", only_error(&(more_assets + &visit("keys = 2"))));

@@ -70,7 +70,7 @@ fn why_tells_that_a_value_was_removed() {
 
     let story = folder.edgelag("why expiry.toml").run().exits(0).stdout();
     let story = story.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(story.contains("had expired 2 s before"), "{story}");
+    assert!(story.contains("was deleted or has expired"), "{story}");
 }
 
 #[test]
@@ -80,13 +80,10 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     let why = |options: &str| folder.edgelag(&format!("why d.toml {options}")).run();
 
     let text = why("-o flow").exits(0).stdout();
-    assert!(
-        text.starts_with("1. A typical failed flow of visitors"),
-        "{text}"
-    );
+    assert!(text.contains("A typical failed flow: visitors"), "{text}");
     assert_says(&text, &["\nFixes\n", "keep old versions for"]);
     for name in ["flow/why-1.svg", "flow/report.html"] {
-        assert_says(&folder.text(name), &["Failed because"]);
+        assert_says(&folder.text(name), &["Flows fail because"]);
     }
     assert_says(&folder.text("flow/why.csv"), &["assets,too_new,1,heading"]);
 
@@ -99,14 +96,14 @@ fn the_command_explains_a_flow_unless_an_option_selects_reads() {
     assert_eq!(json["reads"], Value::Array(Vec::new()));
 
     let text = why("-o read --namespace pages").exits(0).stdout();
-    assert!(text.contains("1. The most overdue"), "{text}");
-    assert!(!text.contains("flow of"), "{text}");
+    assert!(text.contains("A typical stale read"), "{text}");
+    assert!(!text.contains("failed flow"), "{text}");
 
     let text = why("-o kept --set client.visitors.steps.2.keep=1h")
         .exits(0)
         .stdout();
     assert!(text.starts_with("No flow failed in trial 0: "), "{text}");
-    assert_says(&text, &["1. The most overdue"]);
+    assert_says(&text, &["A typical stale read"]);
 
     let error = why("-o none --client visitor").exits(2).stderr();
     assert_says(
@@ -134,6 +131,6 @@ fn the_page_of_a_run_shows_a_failed_flow() {
     folder.edgelag("run d.toml -q -o out").run().exits(0);
     assert_says(
         &folder.text("out/report.html"),
-        &["One typical failed &quot;visitors&quot; flow"],
+        &["A typical failed flow: visitors"],
     );
 }

@@ -24,15 +24,11 @@ fn a_stale_read_is_explained() {
     for options in ["", "--no-traffic"] {
         let server = session_with_a_stale_read(options);
         let why = json(&server.call("GET", "/edgelag/why?id=3"));
-        let heading = why["heading"].as_str().unwrap();
-        assert!(
-            heading.contains("NRT") && heading.contains("key user123"),
-            "{heading}"
+        assert_eq!(
+            why["heading"],
+            "Reads are stale because an edge cache still has the old value"
         );
-        assert!(
-            heading.contains("version 1 instead of version 2"),
-            "{heading}"
-        );
+        assert!(why["diagram"].to_string().contains("key user123 in Tokyo"));
         assert!(!why["events"].as_array().unwrap().is_empty());
         assert!(!why["changes"].as_array().unwrap().is_empty());
         assert!(why["diagram"].as_str().unwrap().contains("<svg"));
@@ -95,7 +91,7 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
 
     let why = json(&server.call("GET", "/edgelag/why?id=3"));
     assert!(
-        why["heading"].as_str().unwrap().contains("key user:1:"),
+        why["diagram"].to_string().contains("key user:1 in"),
         "{why}"
     );
     assert!(

@@ -246,7 +246,7 @@ fn an_explanation_cannot_fill_the_memory() {
 fn a_read_of_a_long_session_is_explained_without_fixes() {
     let why = json(&explain_stale_read_after(&busy_server(), 11.0));
     let heading = why["heading"].to_string();
-    assert!(heading.contains("version 1 instead of version 2"), "{why}");
+    assert!(heading.contains("an edge cache"), "{why}");
     let changes = why["changes"].to_string();
     assert!(changes.contains("No other settings were tested"), "{why}");
 }

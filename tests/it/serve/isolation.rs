@@ -48,7 +48,7 @@ fn each_name_of_a_namespace_has_its_own_keys() {
 
     let why = json(&server.call("GET", "/edgelag/why?id=4"));
     let heading = why["heading"].as_str().unwrap_or_default();
-    assert!(heading.contains("instead of version 1"), "{why}");
+    assert!(heading.contains("not found"), "{why}");
 }
 
 #[test]

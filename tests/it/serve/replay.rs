@@ -72,12 +72,8 @@ fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
     for read in old_values.iter().rev().take(3) {
         let path = format!("/edgelag/why?id={}", read["id"]);
         let why = json(&server.call("GET", &path));
-        let heading = why["heading"].as_str().unwrap_or_default();
-        let versions = format!(
-            "version {} instead of version {}",
-            read["version"], read["newest"]
-        );
-        assert!(heading.contains(&versions), "{read}\n{why}");
+        let time = format!(" at {:.3} s", read["at"].as_f64().unwrap());
+        assert!(why["diagram"].to_string().contains(&time), "{read}\n{why}");
     }
 
     log.iter()

@@ -50,7 +50,7 @@ fn explanations_are_part_of_the_results() {
         .exits(0)
         .stdout();
     assert!(
-        output.contains("1. The most overdue of ")
+        output.contains("The trial's stalest read")
             && output.contains("files written to results/small"),
         "{output}"
     );
@@ -94,7 +94,7 @@ fn a_scenario_is_explained_without_a_run() {
     assert_all_are_listed(&folder);
     let table = folder.text("results/small/why.csv");
     let page = folder.text("results/small/report.html");
-    assert!(page.contains("instead of version"));
+    assert!(page.contains("Reads are stale because"));
 
     let again = folder.edgelag("why results/small").run().exits(0).stdout();
     assert_eq!(again, output);
@@ -141,7 +141,7 @@ fn a_read_can_be_selected_by_its_properties() {
     };
 
     assert_eq!(same["pick"], "chosen");
-    for field in ["begun_ns", "overdue_ns", "missed", "sentences"] {
+    for field in ["begun_ns", "overdue_ns", "missed", "story"] {
         assert_eq!(same[field], read[field]);
     }
 }
@@ -150,18 +150,9 @@ fn a_read_can_be_selected_by_its_properties() {
 #[test]
 fn only_the_acknowledgments_that_a_write_needs_are_named() {
     let read = &explained_reads(&Folder::with_small(), "--each-cause")[0];
-    let mut sentences = read["sentences"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter_map(serde_json::Value::as_str);
-    let committed = sentences.find(|it| it.starts_with("It committed")).unwrap();
-    let (_, rest) = committed.split_once("the acknowledgments from ").unwrap();
-    let locations = rest.split(';').next().unwrap();
-
-    assert!(
-        locations.contains(" and ") && !locations.contains(','),
-        "{committed}"
+    assert_eq!(
+        read["missed"]["acknowledged_by"].as_array().unwrap().len(),
+        2
     );
 }
 
@@ -198,7 +189,7 @@ fn keys_of_a_trace_are_named() {
             .run()
             .exits(0);
         assert!(
-            run.stdout().contains("FRA at 3.000 s, key 7: version 0"),
+            run.stdout().contains("key 7 in Frankfurt at 3.000 s"),
             "{}",
             run.stdout()
         );
@@ -256,7 +247,10 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         .exits(0)
         .stdout();
 
-    assert!(explained.contains("FRA at 3.000 s, key 7"), "{explained}");
+    assert!(
+        explained.contains("key 7 in Frankfurt at 3.000 s"),
+        "{explained}"
+    );
     assert!(explained.contains("write_through=1"), "{explained}");
 
     // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
@@ -286,30 +280,6 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
     assert!(
         nearest.contains("The stale read nearest to the requested time"),
         "{nearest}"
-    );
-}
-
-/// Clocks order the writes by time stamps. Texts count versions: there are about 90 writes.
-#[test]
-#[ignore = "slow"]
-fn versions_with_time_stamps_are_counted() {
-    let policy = "multi-primary = {}\nconflicts.clock.skew.normal = \"1ms\"";
-    let text = SMALL.replace("quorum = { r = 1, w = 2 }", policy);
-    let text = Folder::empty()
-        .file("case.toml", text)
-        .edgelag("why case.toml")
-        .run()
-        .exits(0)
-        .stdout();
-
-    let mut numbers: Vec<u32> = Vec::new();
-    for rest in text.split("version ").skip(1) {
-        let digits: String = rest.chars().take_while(char::is_ascii_digit).collect();
-        numbers.extend(digits.parse::<u32>());
-    }
-    assert!(
-        numbers.len() > 4 && numbers.iter().all(|number| *number < 150),
-        "{text}"
     );
 }
 

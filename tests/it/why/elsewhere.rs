@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use edgelag_test_support::pictures::words;
 
-use super::known::{MILLISECOND, SECOND, instant};
+use super::known::{MILLISECOND, SECOND};
 use crate::edgelag::Folder;
 
 /// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
@@ -121,15 +121,10 @@ impl Explanation {
         let command = format!("why hand.toml --location SIN --at {read}ns");
         folder.edgelag(&command).run().exits(0);
         let page = folder.text("results/hand/report.html");
-        assert!(page.contains("served in FRA"));
+        assert!(page.contains("Edge cache in Frankfurt"));
 
         let table = folder.table("results/hand/why.csv");
         let sentences: Vec<String> = table.iter().map(|row| row["sentence"].clone()).collect();
-        let heading = format!(
-            "SIN, served in FRA, at {}, key 0: version 0 instead of version 1, 1 version behind",
-            instant(read)
-        );
-        assert!(sentences[0].contains(&heading), "{sentences:#?}");
 
         let output = folder
             .edgelag(&format!("{command} --format json"))
@@ -175,27 +170,13 @@ fn a_redirected_read_is_explained() {
     );
 
     let filled = operation(&folder, "reader/FRA/0").end;
-    let since = instant(filled);
-    let until = instant(filled + 11_500 * MILLISECOND);
-    let begun = instant(read);
-    let came = instant(read + 50 * MILLISECOND);
-    let back = instant(read + 100 * MILLISECOND);
-    let next = instant(read + 4 * SECOND);
-
     let explanation = Explanation::new(&folder, read);
-    explanation.says(&format!(
-        "The edge cache in FRA stored version 0 at {since}, valid until {until}."
-    ));
-    explanation.says(&format!(
-        "The caches in SIN had been down since 12.000 s (fault `outage`), so the read was routed \
-         to FRA, where it arrived at {came}."
-    ));
-    explanation.says(&format!(
-        "The read in SIN began at {begun} and was served by the edge cache in FRA; the response \
-         arrived at {back}."
-    ));
-    explanation.says(&format!("version 1 or newer began at {next}, 4 s after"));
-    explanation.shows("An outage redirects the read to Frankfurt.");
+    explanation.says("0 s: Edge cache in Frankfurt stores the old value");
+    explanation.says("Reader in Singapore fails over to Frankfurt");
+    explanation.says("11.5 s: Edge cache in Frankfurt reaches its TTL");
+    explanation.shows("fails over to Frankfurt");
+    assert_eq!(explanation.json["edge_entry"]["since_ns"], filled);
+    assert_eq!(explanation.json["next_fresh_read_ns"], read + 4 * SECOND);
 
     let detour = &explanation.json["detours"][0];
     assert_eq!(detour["why"], "down");
@@ -217,23 +198,13 @@ fn a_hedged_read_is_explained() {
         operation(&folder, "reader/SIN/3"),
         Operation::taking(300, read, Some(0))
     );
-    let begun = instant(read);
-    let sent = instant(read + 200 * MILLISECOND);
-    let came = instant(read + 250 * MILLISECOND);
-    let back = instant(read + 300 * MILLISECOND);
-
     let explanation = Explanation::new(&folder, read);
-    explanation.says(&format!(
-        "The read had no response by {sent}, so the client in SIN sent a hedged read to FRA. It \
-         arrived at {came} and returned first."
-    ));
-    explanation.says(&format!(
-        "The read in SIN began at {begun} and was served by the edge cache in FRA; the response \
-         arrived at {back}."
-    ));
+    let detour = &explanation.json["detours"][0];
+    assert_eq!(detour["sent_ns"], read + 200 * MILLISECOND);
+    assert_eq!(detour["came_ns"], read + 250 * MILLISECOND);
     explanation.says("no hedged reads");
-    explanation.shows("Its hedged read to Frankfurt returns first.");
-    assert_eq!(explanation.json["detours"][0]["why"], "hedged");
+    explanation.shows("hedges the read to Frankfurt");
+    assert_eq!(detour["why"], "hedged");
 }
 
 /// Additional faults between SIN and FRA from 10 s to 19 s. A link that is slower by 30 ms delays

@@ -114,10 +114,6 @@ impl Fixes {
     pub(crate) fn assert_best(&self, name: &str) {
         assert_eq!(self.get(name)["is_best"], true, "{}", self.json["fixes"]);
     }
-
-    fn summary(&self) -> String {
-        self.json["results"]["summary"].to_string()
-    }
 }
 
 fn number(value: &Value) -> f64 {
@@ -187,7 +183,8 @@ fn the_effect_of_a_ttl_on_all_reads_matches_the_formula() {
     };
 
     let fixes = Fixes::with_options(&text, "--trials 80");
-    fixes.assert_best("purge on each write");
+    // With one location, write-through is as fresh as a purge, and causes no misses.
+    fixes.assert_best("write-through");
     fixes.assert_agrees("no change", "stale_rate", stale(300.0));
     fixes.assert_agrees("TTL 30 s", "stale_rate", stale(30.0));
 
@@ -324,17 +321,56 @@ fn fixes_for_threshold(preset: &str, duration: &str, threshold: &str) -> Fixes {
         client.users.mix = {{ read = 0.95, update = 0.05 }}"})
 }
 
-/// A value stays in a cache for its TTL. Workers KV accepts no less than 30 s.
+/// A value stays in a cache for its TTL, and Workers KV accepts no less than 30 s. A migration is
+/// only best if no setting passes.
 #[test]
 #[ignore = "slow"]
-fn the_summary_says_first_that_no_fix_passes() {
-    let fixes = fixes_for_threshold("workers-kv", "3min", "staleness.max < 10s");
-    assert!(
-        fixes.summary().starts_with("[\"FAIL: none of"),
-        "{}",
-        fixes.summary()
-    );
-    assert_eq!(fixes.get("TTL 30 s")["is_best"], false);
+fn another_system_is_the_last_resort() {
+    for (limit, best) in [("10s", "Durable Objects"), ("45s", "TTL")] {
+        let fixes = fixes_for_threshold("workers-kv", "3min", &format!("staleness.p99 < {limit}"));
+        fixes.assert_passes("Durable Objects");
+        fixes.assert_best(best);
+    }
+}
+
+/// The user's own TTL must not become a cache in front of the other system.
+#[test]
+fn every_printed_fix_reproduces_its_row() {
+    for more in [
+        "",
+        "cache.edge.ttl = '60s'",
+        "[variant.a]\nttl = '90s'\n'namespace.kv.keys' = 5\n[variant.b]",
+    ] {
+        let text = formatdoc! {"
+            trials = 2
+            duration = '3min'
+            client.users = {{ at = ['FRA', 'NRT'], reads = '5/s', writes = '0.2/s' }}
+            [namespace.kv]
+            system = 'workers-kv'
+            keys = 10
+            {more}"};
+        let folder = Folder::empty().file("s.toml", text);
+        let fixes = Fixes::in_folder(&folder, "");
+        assert_eq!(fixes.names(), ["Durable Objects", "TTL 30 s"]);
+
+        for name in fixes.names() {
+            let mut command = folder.edgelag("run s.toml --format json");
+            for setting in fixes.settings(name) {
+                command = command.set(&setting);
+            }
+
+            let json = command.run().exits(0).json();
+            let mut metrics = json["metrics"].as_array().unwrap().iter();
+            let stale = metrics
+                .find(|entry| entry["metric"] == "stale_rate")
+                .unwrap();
+            assert_eq!(
+                number(&stale["value"]),
+                fixes.value(name, "stale_rate"),
+                "{name} {more}"
+            );
+        }
+    }
 }
 
 /// While a backup is down, no write can wait for all replicas. While the primary is down, no read
@@ -342,9 +378,9 @@ fn the_summary_says_first_that_no_fix_passes() {
 #[test]
 #[ignore = "slow"]
 fn the_summary_says_if_operations_fail_with_a_fix() {
-    for (down, requests, harm) in [
-        ("SIN", "writes", "Write errors"),
-        ("IAD", "reads and writes", "Read errors"),
+    for (down, harmful, harm) in [
+        ("SIN", "wait for all replicas", "Write errors"),
+        ("IAD", "read at the primary", "Read errors"),
     ] {
         let outage = formatdoc! {"
             timeout = '5s'
@@ -355,10 +391,16 @@ fn the_summary_says_if_operations_fail_with_a_fix() {
             [client.users]"};
         let folder = Folder::empty().file("s.toml", backups("").replace("[client.users]", &outage));
 
-        let summary = Fixes::in_folder(&folder, "--trials 8").summary();
+        let fixes = Fixes::in_folder(&folder, "--trials 8");
+        assert_eq!(fixes.get(harmful)["is_best"], false);
+
+        let table = folder.text("results/s/why.csv");
+        let warning = table
+            .lines()
+            .find(|line| line.contains("More requests fail"));
         assert!(
-            summary.contains(&format!(", {requests} are down for ")),
-            "{summary}"
+            warning.is_some_and(|line| line.contains(harmful)),
+            "{table}"
         );
         assert!(folder.text("results/s/report.html").contains(harm));
     }
@@ -392,12 +434,13 @@ fn fixes_of_preset(name: &str, more: &str) -> Fixes {
 #[ignore = "slow"]
 fn customers_of_a_service_get_only_what_they_can_set() {
     let workers = fixes_of_preset("workers-kv", "");
-    assert_eq!(workers.names(), ["TTL 30 s"]);
+    assert_eq!(workers.names(), ["Durable Objects", "TTL 30 s"]);
 
     let at_minimum = fixes_of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
-    for fixes in [at_minimum, fixes_of_preset("fastly-kv", "")] {
-        assert!(fixes.names().is_empty() && fixes.json["results"].is_null());
-    }
+    assert_eq!(at_minimum.names(), ["Durable Objects"]);
+
+    let fastly = fixes_of_preset("fastly-kv", "");
+    assert!(fastly.names().is_empty() && fastly.json["results"].is_null());
 }
 
 /// In both presets, the time in the upper tier counts, so no value is stale for much longer than
@@ -409,7 +452,9 @@ fn one_ttl_governs_both_tiers_of_a_service() {
         let fixes = fixes_for_threshold(preset, "2min", "staleness.max < 10s");
         let names = fixes.names();
         assert!(
-            names.iter().all(|name| name.starts_with("TTL")),
+            names
+                .iter()
+                .all(|name| name.starts_with("TTL") || *name == "Durable Objects"),
             "{names:?}"
         );
 
@@ -558,10 +603,7 @@ fn a_lasting_tombstone_keeps_deleted_values_away() {
 
     Fixes::in_folder(&folder, "").assert_helps("keep tombstones");
     let table = folder.text("results/s/why.csv");
-    assert!(
-        table.contains("The delete's tombstone had expired, so c sent the old value back to"),
-        "{table}"
-    );
+    assert!(table.contains("goes back to the deleted value"), "{table}");
 }
 
 /// The library returns the same result as the command, on any number of threads, and typed errors.

@@ -139,6 +139,7 @@ fn behind_a_cache_a_wait_needs_the_lag_and_retries_the_ttl() {
     assert!((2.04..=2.14).contains(&wait), "{wait}");
     let all_retries = 7.0 * fixes.seconds("3 retries");
     assert!((30.0..=31.5).contains(&all_retries), "{all_retries}");
+    assert_eq!(fixes.get("3 retries")["is_best"], false);
 }
 
 /// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
@@ -165,4 +166,11 @@ fn steps_that_fail_get_retries_and_nothing_about_versions() {
 
     assert_eq!(fixes.names().len(), 1);
     assert!(fixes.remaining("3 retries", "flow_failures") < 0.01);
+}
+
+#[test]
+fn an_update_at_the_owner_passes() {
+    let text = job("").replace("read = ", "update = ");
+    Fixes::with_options(&text, "--trials 2 --require flow_failures<1%")
+        .assert_passes("update at the owner");
 }

@@ -33,12 +33,6 @@ pub(super) const SECOND: u64 = 1_000 * MILLISECOND;
 const WRITER: &str = "writer/IAD/0";
 const READER: &str = "reader/SIN/0";
 
-/// A time as explanations write it.
-pub(super) fn instant(nanos: u64) -> String {
-    let millis = (nanos + MILLISECOND / 2) / MILLISECOND;
-    format!("{}.{:03} s", millis / 1_000, millis % 1_000)
-}
-
 /// A duration as explanations write it: with three digits, less zeros at the end.
 fn span(nanos: u64) -> String {
     let (value, unit) = if nanos < SECOND {
@@ -109,41 +103,16 @@ fn the_explanation_matches_the_calculation_by_hand() {
     let rows = folder.table("results/hand/why.csv");
     let sentences: Vec<&str> = rows.iter().map(|row| row["sentence"].as_str()).collect();
 
-    let written = instant(write);
-    let fetched = instant(first_read + 50 * MILLISECOND);
-    let too_early = span(write - first_read - 50 * MILLISECOND);
-    let stored = instant(first_read + 100 * MILLISECOND);
-    let expired = instant(first_read + 10_100 * MILLISECOND);
-    let stale = instant(first_read + 8 * SECOND);
-    let overdue = span(first_read + 8 * SECOND - write);
-    let fresh = instant(first_read + 12 * SECOND);
+    let stored = first_read + 100 * MILLISECOND;
     let expected = [
-        format!(
-            "The only stale read: SIN at {stale}, key 0: version 0 instead of version 1, 1 \
-             version behind, overdue by {overdue} (valid entry of the edge cache)"
+        "Reads are stale because an edge cache still has the old value",
+        "0 s: Edge cache in Singapore stores the old value",
+        &format!(
+            "{}: Writer in Washington writes a new value",
+            span(write - stored)
         ),
-        format!(
-            "Version 0 was read from the replica in IAD at {fetched}, {too_early} before the \
-             write committed."
-        ),
-        format!("The edge cache in SIN stored version 0 at {stored}, valid until {expired}."),
-        format!("A client wrote version 1 of key 0 in IAD at {written}."),
-        format!(
-            "It committed at {written}, when the coordinator in IAD had stored it; the client \
-             received the response at {written}."
-        ),
-        format!(
-            "The read in SIN began at {stale} and was served by the edge cache; the response \
-             arrived at {stale}."
-        ),
-        format!(
-            "It returned version 0: 1 version behind, overdue by {overdue}. Version 0 is the \
-             initial value."
-        ),
-        format!(
-            "The first later read of the key in SIN that returned version 1 or newer began at \
-             {fresh}, 4 s after this one."
-        ),
+        "7.9 s: Reader in Singapore gets the old value",
+        "10 s: Edge cache in Singapore reaches its TTL",
     ];
     assert_eq!(sentences[..expected.len()], expected);
 
@@ -153,12 +122,12 @@ fn the_explanation_matches_the_calculation_by_hand() {
         "case,namespace,pick,number,kind,sentence,outcome,settings"
     );
 
-    assert_eq!(rows[0]["pick"], "worst");
+    assert_eq!(rows[0]["pick"], "typical");
     assert_eq!(rows[0]["kind"], "heading");
-    assert_eq!(rows[1]["pick"], "worst");
+    assert_eq!(rows[1]["pick"], "typical");
     assert_eq!(rows[1]["kind"], "sentence");
-    assert_eq!(rows[8]["pick"], "");
-    assert_eq!(rows[8]["kind"], "summary");
+    assert_eq!(rows[5]["pick"], "");
+    assert_eq!(rows[5]["kind"], "summary");
     assert_eq!(rows.last().unwrap()["kind"], "fix");
 }
 
@@ -201,12 +170,15 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     let seed = seed_with_fra_stale_and_gru_fresh(&folder);
     let at = begin(&folder, seed, READER) + 8 * SECOND;
 
-    let table = explain(
-        &folder,
-        &format!("--seed {seed} --location SIN --at {at}ns"),
-    );
-    let probes = "Probes at other locations at the same moment: fresh in GRU; stale in FRA.";
-    assert!(table.contains(probes), "{table}");
+    let command = format!("why hand.toml --format json --seed {seed} --location SIN --at {at}ns");
+    let json = folder.edgelag(&command).run().exits(0).json();
+    for (location, behind) in [("FRA", 1), ("GRU", 0)] {
+        let mut probes = json["reads"][0]["elsewhere"].as_array().unwrap().iter();
+        assert_eq!(
+            probes.find(|probe| probe["location"] == location).unwrap()["behind"],
+            behind
+        );
+    }
 
     let page = folder.text("results/hand/run.json");
     assert!(
@@ -225,28 +197,16 @@ fn a_local_cache_is_part_of_the_explanation() {
     let text = BY_HAND.replace("cache.edge", "cache.local.ttl = \"5s\"\ncache.edge");
     let folder = Folder::empty().file("hand.toml", text);
     let seed = seed_with_write_between(&folder, 8 * SECOND, 12 * SECOND);
-    let first_read = begin(&folder, seed, READER);
 
     let table = explain(&folder, &format!("--seed {seed}"));
-    let read = instant(first_read + 12 * SECOND);
     for expected in [
-        "(valid entry of the local cache)".to_owned(),
-        format!(
-            "The edge cache in SIN stored version 0 at {}, valid until {}.",
-            instant(first_read + 100 * MILLISECOND),
-            instant(first_read + 10_100 * MILLISECOND)
-        ),
-        format!(
-            "A local cache in SIN stored version 0 at {}, from the edge cache, valid until {}.",
-            instant(first_read + 8 * SECOND),
-            instant(first_read + 13 * SECOND)
-        ),
-        format!(
-            "The read in SIN began at {read} and was served by a local cache; the response \
-             arrived at {read}."
-        ),
-        "--set namespace.kv.cache.local.ttl=".to_owned(),
+        "a local cache still has the old value",
+        "0 s: Edge cache in Singapore stores the old value",
+        "7.9 s: Local cache in Singapore stores the old value",
+        "11.9 s: Reader in Singapore gets the old value",
+        "12.9 s: Local cache in Singapore reaches its TTL",
+        "--set namespace.kv.cache.local.ttl=",
     ] {
-        assert!(table.contains(&expected), "{expected}\n{table}");
+        assert!(table.contains(expected), "{expected}\n{table}");
     }
 }

@@ -82,12 +82,15 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
     "};
 
     let said = explained(text, "--at 25.948s");
-    assert!(said.contains("(write lost in a promotion)"), "{said}");
     assert!(
-        said.contains("The replica in SIN never had version 10."),
+        said.contains("because a failover loses the write"),
         "{said}"
     );
-    assert!(!said.contains("Version 10 reached"), "{said}");
+    assert!(
+        said.contains("Replica in Singapore returns the old value"),
+        "{said}"
+    );
+    assert!(!said.contains("catches up"), "{said}");
 }
 
 /// Changes overtake one another, and late ones replace newer values.
@@ -125,8 +128,8 @@ fn older_changes_replace_newer_ones() {
     let mut replaced = 0;
     for second in 3..20 {
         let said = explained(text, &format!("--at {second}s --force"));
-        let has_reason = said.contains("because that older change arrived later");
-        let has_cause = said.contains("(replaced by an older change)");
+        let has_reason = said.contains("goes back to an older write");
+        let has_cause = said.contains("an older change replaces the new value");
         assert_eq!(has_reason, has_cause, "{said}");
         replaced += u32::from(has_reason);
     }

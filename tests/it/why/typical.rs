@@ -16,7 +16,7 @@ fn shows_a_stale_read(folder: &Folder, results: &str) -> bool {
 
     let page = folder.text(&format!("{results}/report.html"));
     let has_file = names.contains(&"story.svg".to_owned());
-    assert_eq!(page.contains("One typical stale read"), has_file);
+    assert_eq!(page.contains("A typical stale read"), has_file);
     has_file
 }
 
@@ -52,12 +52,12 @@ fn why_draws_no_read_that_the_page_already_shows() {
 
     // Makes the explained read that of the run.
     let mut manifest = manifest_after_why(&folder);
-    let chart = manifest["parts"][1]["chart"].clone();
+    let chart = manifest["parts"][0]["chart"].clone();
     assert!(chart.is_object());
     manifest["illustrations"]["charts"][1] = chart;
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
 
-    let part = &manifest_after_why(&folder)["parts"][1];
+    let part = &manifest_after_why(&folder)["parts"][0];
     assert!(
         part["lines"].is_array() && part["chart"].is_null(),
         "{part}"

@@ -1,10 +1,11 @@
 //! Explanations of stale reads match what happened in the trial.
 
 use edgelag_experiment::Results;
-use edgelag_explain::{StaleKey, TrialContext, Why};
+use edgelag_explain::{Example, Narrative, StaleKey};
 use edgelag_test_support::fixtures::tracing::with_outages_and_caches;
 use edgelag_test_support::pictures::assert_clear_texts;
 
+mod lost_updates;
 mod published;
 mod statements;
 
@@ -25,18 +26,11 @@ fn a_run_explains_a_stale_read_under_any_policy() {
         let facts = &read.explanation.facts;
         assert!(facts.behind > 0 && facts.missed.committed <= facts.read.begun);
 
-        let why = Why {
-            scenario: "random",
-            trial_context: TrialContext {
-                case: &sample.scenario().cases[read.case],
-                single_case: &sample.scenario().single_case(read.case),
-                trial: read.trial,
-            },
-            reads: &[],
-            flows: &[],
-            fixes: None,
-        };
-        assert_clear_texts("the chart", &why.diagram(&read.explanation));
+        let example = Example::StaleRead(Box::new(read.explanation));
+        assert_clear_texts(
+            "the chart",
+            &Narrative::new(sample.case(), &example).to_svg(),
+        );
         explained += 1;
     });
     assert!(explained > 30, "{explained}");

@@ -147,7 +147,7 @@ impl Stat {
             Stat::StoreError => "store error",
             Stat::TooNew => "old version already deleted",
             Stat::TooOld => "stale read",
-            Stat::ReadYourWrites => "own write not visible yet",
+            Stat::ReadYourWrites => "earlier write missed",
             Stat::Error => "request error",
             _ => self.name(),
         }

@@ -272,7 +272,6 @@ fn dot(data: &mut Data) -> Value {
 fn story(data: &mut Data) -> Value {
     json!({
         "length": data.number(),
-        "length_text": data.text(),
         "lanes": data.short_list(lane),
         "steps": data.curve("at", step),
     })
@@ -288,13 +287,16 @@ fn period(data: &mut Data) -> Value {
         "to": data.number(),
         "tone": data.tone(),
         "label": data.text(),
+        "is_stale": data.flag(),
     })
 }
 
 fn step(data: &mut Data) -> Value {
     json!({
         "at": data.number(),
+        "time": data.text(),
         "lane": data.rng.random_range(0..12),
+        "arrow": { "from": data.rng.random_range(0..12) },
         "tone": data.tone(),
         "text": data.text(),
     })

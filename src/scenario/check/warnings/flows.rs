@@ -80,7 +80,7 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     }
     let earlier = flow.steps[..index]
         .iter()
-        .rfind(|earlier| is_written(case, earlier.key))?;
+        .rfind(|earlier| earlier.item_draw == step.item_draw && is_written(case, earlier.key))?;
     Some(format!(
         "{subject} accepts any version, because no flow writes both {} and {read}; if they belong \
          together, write them in the `steps` of one client, {confirm}",

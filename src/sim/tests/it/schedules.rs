@@ -8,7 +8,7 @@ use edgelag_test_support::lab::{self, agrees};
 
 fn scenario(keys: u32, ttl: &str, traffic: &str) -> String {
     format!(
-        "trials = 10
+        "trials = 20
         duration = '100s'
         namespace.kv.keys = {{ count = {keys}, popularity.zipf = 0.99 }}
         namespace.kv.replicas = ['IAD']
@@ -70,5 +70,17 @@ fn executions_agree_on_schedules_mixed_with_rates() {
         });
         assert!(direct > 0.0);
         assert_eq!(direct, general, "{traffic}");
+    }
+}
+
+#[test]
+fn a_schedule_follows_the_traffic_factor_and_skips_empty_locations() {
+    let text = scenario(10, "5s", "reads = 'every 10s'");
+    for (setting, rate) in [
+        ("traffic=4x", 8.0),
+        ("client.devices.at={FRA=1,NRT=0}", 1.0),
+    ] {
+        let case = &lab::load_with(&text, &[setting.to_owned()]).cases[0];
+        assert_eq!(case.populations[0].reads_per_second(), rate, "{setting}");
     }
 }

@@ -32,8 +32,8 @@ pub struct Lesson {
     pub finding: String,
     /// The name of the report's chart that supports the finding, if one does.
     pub chart: Option<String>,
-    /// The start of the read that the map shows, in nanoseconds. By default, the map shows the most
-    /// overdue read.
+    /// The start of the read that the map shows, in nanoseconds. By default, the map shows a
+    /// typical stale read.
     pub explained_ns: Option<u64>,
     /// What the student must achieve with the controls: the thresholds of the scenario, in words.
     pub task: String,

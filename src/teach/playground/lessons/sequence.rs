@@ -31,9 +31,11 @@ pub(super) fn chart(recording: &Recording) -> Option<Chart> {
     steps.extend(diagram.responses(second, "second"));
     steps.push(Step {
         at: length,
+        time: amount(MetricKey::WRITE_P50, length),
+        arrow: None,
         lane: lanes.len(),
         tone: Tone::Neutral,
-        text: "Only now is the write confirmed.".to_owned(),
+        text: "is confirmed only now".to_owned(),
     });
     lanes.push(Lane {
         name: "The write".to_owned(),
@@ -46,7 +48,7 @@ pub(super) fn chart(recording: &Recording) -> Option<Chart> {
         subtitle: "Each read returns the newest response that it gets.".to_owned(),
         plot: Plot::Story(Story {
             length,
-            length_text: amount(MetricKey::WRITE_P50, length),
+
             lanes,
             steps,
         }),
@@ -105,14 +107,14 @@ impl Diagram<'_> {
             } else {
                 (Tone::New, "new")
             };
+            let at = self.seconds(message.sent_ns);
             Some(Step {
-                at: self.seconds(message.sent_ns),
+                at,
+                time: amount(MetricKey::WRITE_P50, at),
+                arrow: None,
                 lane,
                 tone,
-                text: format!(
-                    "The {ordinal} read gets the {value} value from {}.",
-                    self.name(store)
-                ),
+                text: format!("gives the {ordinal} read the {value} value"),
             })
         });
         steps.collect()
@@ -125,5 +127,6 @@ fn period(from: f64, to: f64, tone: Tone, label: &str) -> Period {
         to,
         tone,
         label: label.to_owned(),
+        is_stale: false,
     }
 }

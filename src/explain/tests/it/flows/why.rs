@@ -4,7 +4,9 @@
 use indoc::formatdoc;
 
 use edgelag_base::Duration;
-use edgelag_explain::{FlowExplanation, RecordedTrial, Why, WhyQuery, check_recordable};
+use edgelag_explain::{
+    Example, FlowExplanation, Narrative, RecordedTrial, WhyQuery, check_recordable,
+};
 use edgelag_model::case::FlowFailure;
 use edgelag_scenario::Scenario;
 use edgelag_sim::record_trial;
@@ -96,20 +98,16 @@ fn explain_in(scenario: &Scenario, query: &WhyQuery) -> Vec<Explained> {
     let trial = RecordedTrial::find(scenario, query).unwrap();
 
     let mut explained = Vec::new();
-    for flow in trial.explain_flows() {
-        let why = Why {
-            scenario: "flows",
-            trial_context: trial.context(),
-            reads: &[],
-            flows: std::slice::from_ref(&flow),
-            fixes: None,
+    for example in trial.examples() {
+        let narrative = Narrative::new(trial.case, &example);
+        let (story, svg) = (narrative.to_story(), narrative.to_svg());
+        let Example::FailedFlow(flow) = example else {
+            continue;
         };
-        let story = why.flow_story(&flow);
-        let svg = why.charts()[0].to_svg();
         assert_clear_texts(&story.heading, &svg);
 
         explained.push(Explained {
-            flow,
+            flow: *flow,
             text: format!("{}\n{}", story.heading, story.sentences.join("\n")),
             chart: words(&svg).replace('\u{a0}', " "),
         });
@@ -142,28 +140,24 @@ fn an_old_page_needs_assets_that_are_gone() {
     let since_commit = flow.last.operation.begun.since(asset_write.committed);
     assert!((0.0..0.2).contains(&(age - since_commit.as_secs_f64())));
     let entry = page.stale.as_ref().unwrap().value_path.edge.unwrap();
-    assert!(entry.expires > page.operation.begun);
+    assert!(entry.held.expires > page.operation.begun);
 
     assert_says(
         &text,
         &[
-            "step 2 needs a version of assets that is no longer kept",
-            "A change by deploy in IAD committed version",
-            "The read was stale",
-            "The edge cache in FRA stored version",
-            "old versions are kept for only 10 s.",
+            "the old version of assets is no longer kept",
+            "Writer in Washington writes assets",
+            "Edge cache in Frankfurt (pages) stores the old value",
+            "reads pages and gets the old value",
+            "Store (assets) drops the old value after 10 s",
         ],
     );
     assert_says(
         &chart,
         &[
-            "In the store: assets (old)",
-            "In the store: assets (new)",
-            "In the store: pages",
-            "Edge cache in Frankfurt: pages",
-            "After 10 s, the store drops",
-            "What the user gets: pages",
-            "What the user gets: assets",
+            "Store (assets)",
+            "Store (pages)",
+            "Edge cache in Frankfurt (pages)",
         ],
     );
 }
@@ -174,14 +168,10 @@ fn writes_in_one_instant_keep_the_order_of_their_steps() {
     for (first, second) in [("assets", "pages"), ("pages", "assets")] {
         let steps =
             format!("client.deploy.steps=[{{ write = '{first}' }}, {{ write = '{second}' }}]");
-        let Explained { text, chart, .. } = typical(DEPLOYMENT, &[&steps]);
+        let Explained { text, .. } = typical(DEPLOYMENT, &[&steps]);
 
-        let position = |key: &str| text.find(&format!("of {key} at ")).unwrap();
+        let position = |key: &str| text.find(&format!("writes {key}")).unwrap();
         assert!(position(first) < position(second), "{text}");
-        assert_says(
-            &chart,
-            &[&format!("Right after that, it gives {second} a new value.")],
-        );
     }
 }
 
@@ -195,8 +185,8 @@ fn the_cache_that_fetched_too_new_a_version_is_named_and_drawn() {
         "client.visitors.steps.2.after=30s",
     ];
     let Explained { text, chart, .. } = typical(DEPLOYMENT, &settings);
-    assert_says(&text, &["before a cache fetched the key at"]);
-    assert_says(&chart, &["Cache: assets", "A cache fetches assets."]);
+    assert_says(&text, &["Cache (assets) fetches the new value"]);
+    assert_says(&chart, &["Cache (assets)"]);
 }
 
 /// Without a cache no read is stale. The page is read before its commit, and the assets 30 s later.
@@ -206,11 +196,11 @@ fn a_page_that_stays_open_is_not_called_stale() {
         "namespace.pages.cache={}",
         "client.visitors.steps.2.after=30s",
     ];
-    let Explained { flow, text, .. } = typical(DEPLOYMENT, &settings);
+    let Explained { flow, chart, .. } = typical(DEPLOYMENT, &settings);
 
     assert_eq!(flow.flow().cause, FlowFailure::TooNew);
     assert!(flow.steps().all(|step| step.stale.is_none()));
-    assert!(!text.contains("was stale"), "{text}");
+    assert!(!chart.contains("stale"), "{chart}");
 }
 
 /// The visit reads the assets within the 5 s between the two commits.
@@ -224,8 +214,8 @@ fn a_page_that_is_written_first_finds_no_assets() {
     assert_says(
         &text,
         &[
-            "step 2 finds a version of assets that is too old for pages",
-            "The read came too early",
+            "which doesn't match pages",
+            "the write to assets hasn't committed yet",
         ],
     );
 }
@@ -252,12 +242,12 @@ fn retries_end_before_the_own_write_arrives() {
         assert_says(
             &text,
             &[
-                "step 2 does not find what step 1 wrote",
-                "in FRA 4 times",
-                "The replica in FRA returned version",
+                "a replica lags behind",
+                "Job in Washington writes db",
+                "Replica in Frankfurt returns the old value",
             ],
         );
-        assert_says(&chart, &["Replica in Frankfurt", "The last of 3 retries"]);
+        assert_says(&chart, &["Replica in Frankfurt", "makes attempt 4"]);
     }
 }
 
@@ -276,15 +266,15 @@ fn two_keys_of_one_namespace_are_called_by_their_names() {
     assert!(explained[0].flow.pick.among >= explained[1].flow.pick.among);
     for Explained { flow, chart, .. } in explained {
         assert_ne!(flow.flow().first().key, flow.flow().last().key);
-        assert_says(&chart, &["In the store: index", "In the store: archive"]);
+        assert_says(&chart, &["Store (index)", "Store (archive)"]);
     }
 }
 
 #[test]
 fn a_failed_step_names_the_fault() {
     let Explained { text, chart, .. } = typical(DEPLOYMENT, &OUTAGE);
-    assert_says(&text, &["step 1 fails", "from 100.000 s to 1000.000 s."]);
-    assert_says(&chart, &["Fault: ", "fails after"]);
+    assert_says(&text, &["a request fails", "Fault `cut` is active"]);
+    assert_says(&chart, &["Fault ", "fails after"]);
 }
 
 /// A scenario and the settings that change it.
@@ -419,8 +409,8 @@ fn assert_is_consistent(Explained { flow, text, .. }: &Explained) {
         "{text}"
     );
     assert_eq!(
-        older.is_new(older.operation.version()),
-        text.contains("overlapped"),
+        older.is_new(older.operation.version()) && flow.flow().cause != FlowFailure::TooNew,
+        text.contains("overlap"),
         "{text}"
     );
 

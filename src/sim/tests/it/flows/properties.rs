@@ -160,7 +160,7 @@ fn each_flow_that_begins_succeeds_or_fails() {
         .always(Feature::Flows)
         .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
 
-    scenarios.check(60, |sample| {
+    scenarios.check(110, |sample| {
         if !sample.has("client.visitors.steps") {
             return;
         }

@@ -163,7 +163,7 @@ fn unknown_buttons_are_refused() {
 fn the_chart_of_lesson_14_says_that_the_script_is_gone() {
     let chart = attempt(lesson(14), &["10 min", "1 min"])["chart"].to_string();
     assert!(
-        chart.contains("gone.") && chart.contains("nothing"),
+        chart.contains("reads scripts") && chart.contains("is gone"),
         "{chart}"
     );
 }

@@ -1,48 +1,41 @@
-//! Explains one typical failed flow for the report page of a run. It takes little time compared
-//! with the run: it tests no fixes, and may repeat only the beginning of a trial.
+//! Explains a typical failed flow or lost update for a run's report. To add little to the run's
+//! time, it tests no fixes, and may repeat only the beginning of a trial.
 
-use edgelag_base::{Duration, FlowIx, Time};
+use edgelag_base::{Duration, FlowIx, KeyId, Time};
 use edgelag_experiment::CaseTrials;
 use edgelag_scenario::Scenario;
 use edgelag_sim::counters::FaultPeriod;
 use edgelag_sim::record_trial_until;
 
+use super::example::Example;
+use super::facts::ReadHistory;
 use super::flow_explanation::{Evidence, FlowExplanation};
 use super::flow_selection::{most_failed, pick_flows};
+use super::lost_update::Overwrite;
 use super::selection::ReadSelector;
+use super::typical_read::{MAX_SAMPLED_OPERATIONS, trace_limit};
 
 /// The explanation may simulate this share of the operations of the run.
 const MAX_SHARE: f64 = 0.1;
 /// It may always simulate this many operations, which take about a tenth of a second.
 const MIN_OPERATIONS: f64 = 100_000.0;
-/// A sampled trial has to be repeated in full, which takes a few seconds at this size.
-const MAX_SAMPLED_OPERATIONS: f64 = 1e6;
 /// One run records the flows, and one traces a key.
 const RUNS: f64 = 2.0;
 
-/// A finished trial in which flows failed.
+/// A finished trial in which to look for a failed flow or a lost update.
 #[derive(Clone, Debug)]
 pub(crate) struct FailingTrial {
     /// The label of the case.
     case: String,
     /// The number of the trial.
     trial: u32,
-    /// The client with the greatest share of failed flows.
-    flow: FlowIx,
+    /// The client with the greatest share of failed flows, if any failed.
+    pub(crate) flow: Option<FlowIx>,
     faults: Vec<FaultPeriod>,
 }
 
-/// An explained flow.
-#[derive(Debug)]
-pub(crate) struct TypicalFlow {
-    /// The position of its case in the scenario.
-    pub(crate) case: usize,
-    /// Its story.
-    pub(crate) explanation: FlowExplanation,
-}
-
 impl FailingTrial {
-    /// The first trial with a failed flow; `None` if there is none, or if replicas merge versions.
+    /// Returns the first trial with a failed flow, or else the first. `None` if replicas merge.
     pub(crate) fn new(outcome: &CaseTrials) -> Option<FailingTrial> {
         let has_merging = outcome
             .case
@@ -53,23 +46,23 @@ impl FailingTrial {
             return None;
         }
 
-        outcome
+        let failing = outcome
             .trials
             .iter()
-            .zip(&outcome.numbers)
-            .find_map(|(observations, &trial)| {
-                Some(FailingTrial {
-                    flow: most_failed(&observations.flows)?,
-                    case: outcome.case.label.clone(),
-                    trial,
-                    faults: observations.faults.clone(),
-                })
-            })
+            .position(|trial| most_failed(&trial.flows).is_some());
+        let position = failing.unwrap_or(0);
+        let observations = outcome.trials.get(position)?;
+        Some(FailingTrial {
+            flow: most_failed(&observations.flows),
+            case: outcome.case.label.clone(),
+            trial: outcome.numbers[position],
+            faults: observations.faults.clone(),
+        })
     }
 
-    /// Explains a typical failed flow; `None` if this would take too long for a run with this many
-    /// operations.
-    pub(crate) fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalFlow> {
+    /// Returns an example and the position of its case, unless that would take too long for a run
+    /// with this many operations.
+    pub(crate) fn explain(&self, scenario: &Scenario, operations: f64) -> Option<(usize, Example)> {
         let position = scenario
             .cases
             .iter()
@@ -82,15 +75,23 @@ impl FailingTrial {
         let part = (operations * MAX_SHARE).max(MIN_OPERATIONS) / (RUNS * case.operations());
 
         // The beginning of a sampled trial may have no measured flows.
-        let until = if part < 1.0 && case.sample.is_none() {
+        let mut until = if part < 1.0 && case.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * part;
             case.begins() + Duration::from_nanos_f64(nanos)
         } else {
             Time::NEVER
         };
 
+        if self.flow.is_none() {
+            // Updates mostly collide on the hottest key, whose trace grows fastest.
+            until = case
+                .namespace_indices()
+                .map(|index| trace_limit(case, index, KeyId(0)))
+                .fold(until, Time::min);
+        }
+
         let history = record_trial_until(case, self.trial, until);
-        let picks = pick_flows(&history.failed_flows, self.flow, &ReadSelector::default());
+
         let evidence = Evidence {
             case,
             single_case: &scenario.single_case(position),
@@ -99,16 +100,15 @@ impl FailingTrial {
             faults: &self.faults,
             until,
         };
-        let explanation = FlowExplanation::new(evidence, picks.into_iter().next()?);
+        let Some(flow) = self.flow else {
+            let update = Overwrite::pick(case, &history)?.explain(evidence);
+            return Some((position, Example::LostUpdate(Box::new(update))));
+        };
 
-        if until == Time::NEVER || is_complete(&explanation) {
-            Some(TypicalFlow {
-                case: position,
-                explanation,
-            })
-        } else {
-            None
-        }
+        let picks = pick_flows(&history.failed_flows, flow, &ReadSelector::default());
+        let explanation = FlowExplanation::new(evidence, picks.into_iter().next()?);
+        (until == Time::NEVER || is_complete(&explanation))
+            .then(|| (position, Example::FailedFlow(Box::new(explanation))))
     }
 }
 
@@ -117,7 +117,6 @@ impl FailingTrial {
 fn is_complete(explanation: &FlowExplanation) -> bool {
     explanation.earlier.is_none()
         || explanation.steps().all(|step| {
-            let mut holders = step.stale.iter().flat_map(|stale| &stale.holders);
-            step.write.is_some() && holders.all(|holder| holder.since().is_some())
+            step.write.is_some() && step.stale.iter().all(ReadHistory::is_fully_replicated)
         })
 }

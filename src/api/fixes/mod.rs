@@ -1,6 +1,9 @@
 //! Tests the fixes of `why` as ordinary cases: the search finds their times, and one comparison
 //! runs them all.
 
+mod budget;
+mod ranking;
+
 use itertools::Itertools;
 
 use edgelag_base::{Duration, SourceFile};
@@ -11,13 +14,16 @@ use edgelag_explain::{
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_report::Extent;
-use edgelag_scenario::text::LoadError;
+use edgelag_scenario::text::{LoadError, escape};
 use edgelag_scenario::{Scenario, SingleCase};
 use edgelag_sim::{Execution, OnProgress};
 
 use crate::error::Error;
 use crate::pipeline::{Detail, MemoryStore, MemoryTrials, Pipeline};
 use crate::results::Results;
+use budget::Budget;
+pub use budget::Depth;
+use ranking::Ranking;
 
 /// The name of the case without any fix.
 const UNCHANGED: &str = "no change";
@@ -28,15 +34,8 @@ const REMAINING_FAILURES: f64 = 0.01;
 
 /// The values that a search usually tries.
 const SEARCH_STEPS: usize = 10;
-
-/// How thoroughly fixes are tested.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Depth {
-    /// As a run would: times are solved for. A number replaces the trials of the scenario.
-    Run(Option<u32>),
-    /// For a page or a test that waits for the result: times are guessed, and trials are few.
-    Glance,
-}
+/// With fewer runs, a search is no better than its first guess.
+const MIN_SEARCH_STEPS: u32 = 4;
 
 /// What the times of fixes are solved for.
 enum Aim {
@@ -88,8 +87,36 @@ impl FixBench<'_> {
             return Ok(None);
         }
 
-        let aim = self.aim(&plan.target)?;
+        let budget = Budget::new(self.case, self.depth, plan.candidates.len());
+        FixRunner {
+            bench: self,
+            budget,
+        }
+        .compare(plan)
+        .map(Some)
+    }
+}
+
+/// A [`FixBench`] at work on one plan.
+struct FixRunner<'a> {
+    bench: &'a FixBench<'a>,
+    budget: Budget,
+}
+
+impl FixRunner<'_> {
+    fn compare(&self, plan: &FixPlan) -> Result<(FixComparison, Results), Error> {
+        let mut searches = plan
+            .candidates
+            .iter()
+            .filter(|candidate| self.needs_search(candidate))
+            .count();
+        let aim = if searches > 0 && self.budget.allows(MIN_SEARCH_STEPS) {
+            self.aim(&plan.target)?
+        } else {
+            None
+        };
         let own = self
+            .bench
             .case
             .thresholds
             .iter()
@@ -98,15 +125,21 @@ impl FixBench<'_> {
 
         let mut fixes = vec![Fix {
             name: UNCHANGED.to_owned(),
-            settings: Vec::new(),
+            ..Fix::combined([])
         }];
         let mut rejected = Vec::new();
         for candidate in &plan.candidates {
+            self.budget.start_search(searches);
+            searches -= usize::from(self.needs_search(candidate));
             let Some(fix) = self.settle(candidate, aim.as_ref())? else {
                 continue;
             };
             match self.load(std::slice::from_ref(&fix), &common) {
                 Ok(_) if fixes.iter().any(|it| it.name == fix.name) => {}
+                Ok(_) if fixes.len() > self.budget.max_fixes => rejected.push(RejectedFix {
+                    name: fix.name,
+                    reason: "needs --effort 2".to_owned(),
+                }),
                 Ok(_) => fixes.push(fix),
                 Err(error) => rejected.push(RejectedFix {
                     name: fix.name,
@@ -117,24 +150,46 @@ impl FixBench<'_> {
 
         let results = self.run(self.load(&fixes, &common)?)?;
         let comparison = results.with_bundle(|bundle| {
-            let decision = bundle.decision();
+            let mut decision = bundle.decision();
+            let ranking = Ranking {
+                fixes: &fixes,
+                decision: &decision,
+                target: &plan.target,
+            };
+            let best = ranking.best();
+            let lines = ranking.lines(best);
+            decision.chosen = Vec::from_iter(best);
+
+            let mut summary = bundle.summary(&decision, Extent::WithTradeOffs);
+            summary.lines = lines.iter().map(|line| escape(line)).collect();
             FixComparison {
                 tested: self.verdicts(&fixes, &decision),
                 rejected,
-                summary: bundle.summary(&decision, Extent::WithTradeOffs),
+                summary,
                 chart: bundle.chart_of_fixes(&decision),
                 results: serde_json::to_value(&results).expect("results are valid JSON"),
             }
         });
-        Ok(Some((comparison, results)))
+        Ok((comparison, results))
+    }
+
+    fn needs_search(&self, Candidate(changes): &Candidate) -> bool {
+        match &changes[..] {
+            [Change::Fixed(_)] => false,
+            // Without a threshold to meet, the vendor's minimum is the one value of interest.
+            [Change::Timed(timed)] if self.bench.case.thresholds.is_empty() => {
+                timed.minimize || timed.guess > *timed.range.start()
+            }
+            _ => true,
+        }
     }
 
     /// The thresholds on the target that the case does not pass; `None` if times are only guessed.
     fn aim(&self, target: &Target) -> Result<Option<Aim>, Error> {
-        let all = self.case.thresholds.iter();
+        let all = self.bench.case.thresholds.iter();
         let on_target = all.filter(|it| target.is_subject_of(it));
         let thresholds = on_target.map(|it| it.text.clone()).unique().collect_vec();
-        if self.depth == Depth::Glance || (thresholds.is_empty() && !target.is_of_flows()) {
+        if thresholds.is_empty() && !target.is_of_flows() {
             return Ok(None);
         }
 
@@ -174,13 +229,13 @@ impl FixBench<'_> {
             return Ok(Some(Fix::combined(parts.iter().flatten())));
         };
 
-        if parts.len() > 1 {
+        if parts.len() > 1 && self.budget.allows(1) {
             if !self.passes(&parts, aim)? {
                 return Ok(None);
             }
             for position in 0..parts.len() {
                 let part = parts[position].take();
-                if !self.passes(&parts, aim)? {
+                if !self.budget.allows(1) || !self.passes(&parts, aim)? {
                     parts[position] = part;
                 }
             }
@@ -229,7 +284,9 @@ impl FixBench<'_> {
         aim: &Aim,
     ) -> Result<Duration, Error> {
         let mut search = TimeSearch::new(timed.minimize, timed.guess, timed.range.clone());
-        while let Some(time) = search.next_time() {
+        while self.budget.allows(1)
+            && let Some(time) = search.next_time()
+        {
             match (self.load_step(with_time(time), aim), aim) {
                 (Ok(step), Aim::Thresholds(_)) => {
                     search.add(time, &step.cases[0], &self.assess(&step)?);
@@ -247,17 +304,18 @@ impl FixBench<'_> {
     fn verdicts(&self, fixes: &[Fix], decision: &Decision) -> Vec<TestedFix> {
         let status = |case: usize| decision.candidates[case].assessment.status();
         let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
+        let rank = |case: usize| (!decision.chosen.contains(&case), status(case));
         let order = (1..fixes.len())
-            .sorted_by(|&a, &b| status(a).cmp(&status(b)).then(cost(a).total_cmp(&cost(b))));
+            .sorted_by(|&a, &b| rank(a).cmp(&rank(b)).then(cost(a).total_cmp(&cost(b))));
 
         let has_verdicts = !decision.thresholds().is_empty();
-        let for_scenario = |setting: &String| self.single_case.for_whole_scenario(setting);
+        let for_scenario = |setting: &String| self.bench.single_case.for_whole_scenario(setting);
         let tested = order.map(|case| {
             TestedFix::new(
                 fixes[case].name.clone(),
                 fixes[case].settings.iter().map(for_scenario).collect(),
                 has_verdicts.then(|| status(case)),
-                decision.chosen.contains(&case) && !decision.chosen.contains(&0),
+                decision.chosen.contains(&case),
             )
         });
         tested.collect()
@@ -265,20 +323,12 @@ impl FixBench<'_> {
 
     /// The settings that replace what the scenario asks by thresholds, and by a metric to minimize.
     fn question(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
-        /// Fewer trials can tell nothing apart.
-        const TRIALS_OF_GLANCE: u32 = 4;
-
-        let mut settings = vec![
+        vec![
+            self.budget.setting.clone(),
             "maximize=off".to_owned(),
             format!("minimize={}", toml::Value::from(metric.unwrap_or("off"))),
             format!("require={}", toml::Value::from(thresholds.to_vec())),
-        ];
-        let trials = match self.depth {
-            Depth::Run(trials) => trials,
-            Depth::Glance => Some(TRIALS_OF_GLANCE),
-        };
-        settings.extend(trials.map(|trials| format!("trials={trials}")));
-        settings
+        ]
     }
 
     fn load_step(&self, fix: Fix, aim: &Aim) -> Result<Scenario, LoadError> {
@@ -293,26 +343,36 @@ impl FixBench<'_> {
         let variants = fixes
             .iter()
             .map(|fix| (fix.name.as_str(), [&fix.settings, common].concat()));
-        self.single_case
-            .load_variants(variants, &|name| (self.files)(name), self.policies)
+        self.bench.single_case.load_variants(
+            variants,
+            &|name| (self.bench.files)(name),
+            self.bench.policies,
+        )
     }
 
     /// Runs a scenario with one case until its thresholds are decided.
     fn assess(&self, step: &Scenario) -> Result<Assessment, Error> {
         let trials = MemoryTrials::default();
-        let mut store = MemoryStore::new(step, &trials, self.threads, self.on_progress);
-        let pipeline = Pipeline::unchecked(step, Execution::Direct, self.threads)?;
+        let mut store = MemoryStore::new(step, &trials, self.bench.threads, self.bench.on_progress);
+        let pipeline = Pipeline::unchecked(step, Execution::Direct, self.bench.threads)?;
 
         let assessments = pipeline.for_verdicts_only().assess(&mut store)?;
-        assessments
+        let assessment = assessments
             .and_then(|mut all| all.pop())
-            .ok_or(Error::Stopped)
+            .ok_or(Error::Stopped)?;
+        self.budget.spend(assessment.budgets_spent);
+        Ok(assessment)
     }
 
     fn run(&self, scenario: Scenario) -> Result<Results, Error> {
         let trials = MemoryTrials::default();
-        let mut store = MemoryStore::new(&scenario, &trials, self.threads, self.on_progress);
-        let pipeline = Pipeline::unchecked(&scenario, Execution::Direct, self.threads)?;
+        let mut store = MemoryStore::new(
+            &scenario,
+            &trials,
+            self.bench.threads,
+            self.bench.on_progress,
+        );
+        let pipeline = Pipeline::unchecked(&scenario, Execution::Direct, self.bench.threads)?;
 
         let allotment = pipeline.allot(&mut store)?;
         if allotment.is_partial {

@@ -15,10 +15,6 @@ pub(super) struct FlowContext<'a> {
 }
 
 impl<'a> FlowContext<'a> {
-    pub(super) const fn new(case: &'a Case, facts: &'a FlowExplanation) -> FlowContext<'a> {
-        FlowContext { case, facts }
-    }
-
     /// The flow as the scenario defines it.
     pub(super) fn spec(&self) -> &'a Flow {
         &self.case.flows[self.facts.flow().flow]
@@ -72,16 +68,6 @@ impl<'a> FlowContext<'a> {
             Some(name) if steps.iter().any(is_namesake) => format!("{namespace}/{name}"),
             Some(name) => name.clone(),
         }
-    }
-
-    /// The name of the location of an operation.
-    pub(super) fn location(&self, operation: &Record) -> &'a str {
-        &self.case.locations[operation.location].name
-    }
-
-    /// The `NAME` of the `[client.NAME]` that has sent an operation.
-    pub(super) fn client(&self, operation: &Record) -> &'a str {
-        &self.case.populations[operation.client.population].name
     }
 
     /// A step for each key with its decisive write, in the order of the commits. A write that never

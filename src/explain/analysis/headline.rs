@@ -1,0 +1,64 @@
+//! Decides which anomaly a scenario is about, so that the example illustrates its summary.
+
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::{Case, MetricKey, MetricName, Threshold};
+
+/// Returns true if a metric measures reads that miss a write.
+pub(crate) fn measures_old_values(name: MetricName) -> bool {
+    matches!(
+        name,
+        MetricName::StaleRate
+            | MetricName::Staleness
+            | MetricName::Behind
+            | MetricName::TVisibility
+            | MetricName::LostWrites
+            | MetricName::ReadYourWritesViolations
+            | MetricName::MonotonicReadsViolations
+    )
+}
+
+pub(crate) fn measures_lost_updates(name: MetricName) -> bool {
+    matches!(name, MetricName::LostUpdates | MetricName::IncrementsKept)
+}
+
+/// Returns true if this rate of lost updates in a namespace matters more than any stale reads.
+pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -> bool {
+    let is_violated = |threshold: &Threshold| {
+        let selection = &threshold.selection;
+        selection
+            .namespace
+            .as_ref()
+            .is_none_or(|name| name == namespace)
+            && match selection.metric.name {
+                MetricName::LostUpdates => !threshold.allows(rate),
+                MetricName::IncrementsKept => !threshold.allows(1.0 - rate),
+                _ => false,
+            }
+    };
+    let asks_about_anomalies = case
+        .thresholds
+        .iter()
+        .map(|threshold| threshold.selection.metric.name)
+        .any(|name| measures_old_values(name) || measures_lost_updates(name));
+
+    let has_plain_reads = case
+        .populations
+        .iter()
+        .any(|clients| clients.reads_per_second() > 0.0);
+    let is_default_topic =
+        !asks_about_anomalies && (rate >= MetricKey::LOST_UPDATES.floor() || !has_plain_reads);
+    rate > 0.0 && (is_default_topic || case.thresholds.iter().any(is_violated))
+}
+
+/// Yields the namespaces that a threshold on stale reads names.
+pub(super) fn watched_namespaces(case: &Case) -> impl Iterator<Item = NamespaceIx> {
+    case.namespace_indices().filter(|&index| {
+        case.thresholds
+            .iter()
+            .map(|threshold| &threshold.selection)
+            .any(|selection| {
+                measures_old_values(selection.metric.name)
+                    && selection.namespace.as_ref() == Some(&case.namespaces[index].name)
+            })
+    })
+}

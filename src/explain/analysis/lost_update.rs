@@ -1,0 +1,129 @@
+//! Finds a get-modify-put that overwrote another one without having seen it.
+
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashMap;
+
+use edgelag_base::NamespaceIx;
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_sim::{History, Record};
+
+use super::facts::ReadHistory;
+use super::flow_explanation::Evidence;
+use super::headline::leads_with_lost_updates;
+use super::selection::weighted_median;
+
+/// Two consecutive updates of a key, of which the second erases the first.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Overwrite {
+    /// The first update's put.
+    pub(crate) lost: Record,
+    pub(crate) get: Record,
+    pub(crate) put: Record,
+    weight: u64,
+}
+
+/// An explained overwrite.
+#[derive(Debug)]
+pub struct LostUpdate {
+    pub(crate) overwrite: Overwrite,
+    /// Why the get missed the first update, or `None` if the two updates were concurrent.
+    pub(crate) stale: Option<ReadHistory>,
+}
+
+impl Overwrite {
+    /// Picks a typical overwrite, if lost updates are the trial's headline.
+    pub(super) fn pick(case: &Case, history: &History) -> Option<Overwrite> {
+        let total = |all: &[Overwrite]| all.iter().map(|overwrite| overwrite.weight).sum::<u64>();
+        let has_updates = |&index: &NamespaceIx| {
+            case.clients(index)
+                .any(|clients| clients.mix.share(OpKind::Update) > 0.0)
+        };
+        let overwrites = case
+            .namespace_indices()
+            .filter(has_updates)
+            .find_map(|index| {
+                let (overwrites, updates) = find_overwrites(history, index);
+                let rate = total(&overwrites) as f64 / updates as f64;
+                leads_with_lost_updates(case, &case.namespaces[index].name, rate)
+                    .then_some(overwrites)
+            })?;
+
+        let (stale, concurrent): (Vec<_>, Vec<_>) =
+            overwrites.into_iter().partition(Overwrite::has_stale_get);
+        let mut usual = std::cmp::max_by_key(stale, concurrent, |all| total(all));
+        usual.sort_by_key(|overwrite| overwrite.put.begun.since(overwrite.lost.begun));
+        usual
+            .get(weighted_median(
+                usual.iter().map(|overwrite| overwrite.weight),
+            ))
+            .copied()
+    }
+
+    fn has_stale_get(&self) -> bool {
+        self.get.staleness().is_some() && self.lost.committed() <= Some(self.get.begun)
+    }
+
+    /// Repeats the trial to trace the key if the get was stale.
+    pub(super) fn explain(self, evidence: Evidence) -> LostUpdate {
+        let stale = match self.lost.committed() {
+            Some(committed) if self.has_stale_get() => {
+                Some(evidence.trace_miss(&self.get, committed))
+            }
+            _ => None,
+        };
+        LostUpdate {
+            overwrite: self,
+            stale,
+        }
+    }
+}
+
+/// Returns the measured overwrites, and the weight of all measured updates.
+fn find_overwrites(history: &History, namespace: NamespaceIx) -> (Vec<Overwrite>, u64) {
+    let mut last_gets = FxHashMap::default();
+    let mut commits: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (position, record) in history.records.iter().enumerate() {
+        if record.namespace != namespace {
+            continue;
+        }
+
+        let key = record.key;
+        if record.committed().is_some() {
+            let get: Option<&Record> = last_gets.get(&(record.client, key)).copied();
+            let weight =
+                u64::from(record.measured && record.is_part_of_update) * history.weight(position);
+            commits.entry(key).or_default().push((record, get, weight));
+        } else if record.is_part_of_update && !record.writes() && record.known_version().is_some() {
+            last_gets.insert((record.client, key), record);
+        }
+    }
+
+    let mut overwrites = Vec::new();
+    let mut updates = 0;
+    for writes in commits.values_mut() {
+        writes.sort_by_key(|&(write, ..)| history.ordinal(write));
+        updates += writes.iter().map(|&(.., weight)| weight).sum::<u64>();
+
+        for &[(&lost, ..), (&put, get, weight)] in writes.array_windows() {
+            // A put that timed out and was repeated doesn't lose its own change.
+            if let Some(&get) = get
+                && weight > 0
+                && lost.is_part_of_update
+                && lost.failure().is_none()
+                && get.ended() <= put.begun
+                && lost.version() < put.version()
+                && history.ordinal(&get) < history.ordinal(&lost)
+            {
+                overwrites.push(Overwrite {
+                    lost,
+                    get,
+                    put,
+                    weight,
+                });
+            }
+        }
+    }
+    (overwrites, updates)
+}

@@ -1,0 +1,222 @@
+//! Reconstructs what each replica and cache held for one key.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use edgelag_base::{LocationIx, ReplicaIx, Time, Version};
+use edgelag_model::case::Namespace;
+use edgelag_sim::oracle::Loss;
+use edgelag_sim::{ReplicaChange, RequestTrace, Step, StepKind, Tier};
+
+/// The contents of every node over time. Stories, charts, and replays all draw from it.
+#[derive(Clone, Debug, Default)]
+pub struct KeyTimeline {
+    /// Every replica, and each cache that ever stored the key.
+    pub nodes: BTreeMap<NodeId, NodeHistory>,
+    /// The failovers, in time order.
+    pub promotions: Vec<Promotion>,
+}
+
+/// A replica or a cache.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct NodeId {
+    /// `None` for a replica.
+    pub tier: Option<Tier>,
+    pub location: LocationIx,
+    /// The replica's index, or the sub-cache's index at its location.
+    pub number: u16,
+}
+
+/// One node's part of a [`KeyTimeline`], in time order. Open ends are [`Time::NEVER`].
+#[derive(Clone, Debug, Default)]
+pub struct NodeHistory {
+    pub holdings: Vec<Holding>,
+    /// When a replica was down.
+    pub outages: Vec<Range<Time>>,
+    /// When each version entered the log of a replica that replays it later.
+    pub(crate) received: Vec<(Version, Time)>,
+}
+
+/// A version during its stay at one node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Holding {
+    pub version: Version,
+    /// [`Time::MIN`] for a replica's initial value.
+    pub since: Time,
+    /// When it was replaced or removed. An expired entry stays, and may still be served.
+    pub until: Time,
+    /// When a cache entry reaches its TTL.
+    pub expires: Time,
+    pub(crate) removal: Option<Removal>,
+    /// When the value left the replicas.
+    pub(crate) read_at: Time,
+    /// The request that filled the cache, unless a write did.
+    pub(crate) fetch: Option<RequestTrace>,
+}
+
+/// Why a node no longer holds a version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Removal {
+    Replaced,
+    Purged,
+    Evicted,
+    Outage,
+    RolledBack(Loss),
+}
+
+/// A backup's promotion to primary.
+#[derive(Clone, Copy, Debug)]
+pub struct Promotion {
+    pub at: Time,
+    pub primary: NodeId,
+}
+
+impl NodeId {
+    pub(crate) fn replica(namespace: &Namespace, replica: ReplicaIx) -> NodeId {
+        NodeId {
+            tier: None,
+            location: namespace.placement.at[replica],
+            number: replica.0,
+        }
+    }
+
+    pub(super) fn cache(tier: Tier, location: LocationIx, number: u16) -> NodeId {
+        NodeId {
+            tier: Some(tier),
+            location,
+            number,
+        }
+    }
+}
+
+impl Holding {
+    fn new(version: Version, since: Time) -> Holding {
+        Holding {
+            version,
+            since,
+            until: Time::NEVER,
+            expires: Time::NEVER,
+            removal: None,
+            read_at: since,
+            fetch: None,
+        }
+    }
+
+    /// Returns when it expires or is removed, whichever comes first.
+    pub(crate) fn valid_until(&self) -> Time {
+        self.until.min(self.expires)
+    }
+}
+
+impl KeyTimeline {
+    /// Replays the trace of one of the namespace's keys.
+    pub fn new(namespace: &Namespace, steps: &[Step]) -> KeyTimeline {
+        let mut timeline = KeyTimeline::default();
+        for replica in namespace.placement.replicas() {
+            let initial = Holding::new(Version::present(0), Time::MIN);
+            timeline
+                .node(NodeId::replica(namespace, replica))
+                .holdings
+                .push(initial);
+        }
+        for step in steps {
+            timeline.apply(namespace, step);
+        }
+        timeline
+    }
+
+    fn apply(&mut self, namespace: &Namespace, step: &Step) {
+        let now = step.at;
+        let id_of = |replica| NodeId::replica(namespace, replica);
+        match step.what {
+            StepKind::Applied { replica, held } => {
+                self.node(id_of(replica))
+                    .switch_to(held, now, Removal::Replaced);
+            }
+            StepKind::RolledBack {
+                replica,
+                held,
+                loss,
+            } => self
+                .node(id_of(replica))
+                .switch_to(held, now, Removal::RolledBack(loss)),
+            StepKind::Received { replica, version } => {
+                self.node(id_of(replica)).received.push((version, now));
+            }
+            StepKind::Changed { replica, change } => {
+                let outages = &mut self.node(id_of(replica)).outages;
+                match (change, outages.last_mut()) {
+                    (ReplicaChange::Down, _) => outages.push(now..Time::NEVER),
+                    (ReplicaChange::Up, Some(outage)) => outage.end = now,
+                    _ => {}
+                }
+            }
+            StepKind::Promoted { replica, .. } => self.promotions.push(Promotion {
+                at: now,
+                primary: id_of(replica),
+            }),
+            StepKind::Filled {
+                trace_id,
+                tier,
+                at,
+                sub,
+                snapshot,
+                expires: Some(expires),
+            } => {
+                let cache = self.node(NodeId::cache(tier, at, sub));
+                cache.remove(now, Removal::Replaced);
+                cache.holdings.push(Holding {
+                    expires,
+                    read_at: snapshot.read_at,
+                    fetch: trace_id,
+                    ..Holding::new(snapshot.version, now)
+                });
+            }
+            StepKind::Evicted { tier, at, sub } => self
+                .node(NodeId::cache(tier, at, sub))
+                .remove(now, Removal::Evicted),
+            StepKind::Dropped { tier, at } => self.clear(tier, at, now, Removal::Purged),
+            StepKind::Emptied { at } => {
+                for tier in Tier::ALL {
+                    self.clear(tier, at, now, Removal::Outage);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn node(&mut self, id: NodeId) -> &mut NodeHistory {
+        self.nodes.entry(id).or_default()
+    }
+
+    fn clear(&mut self, tier: Tier, at: LocationIx, now: Time, removal: Removal) {
+        for (_, cache) in self
+            .nodes
+            .range_mut(NodeId::cache(tier, at, 0)..=NodeId::cache(tier, at, u16::MAX))
+        {
+            cache.remove(now, removal);
+        }
+    }
+}
+
+impl NodeHistory {
+    fn switch_to(&mut self, version: Version, now: Time, removal: Removal) {
+        if self
+            .holdings
+            .last()
+            .is_none_or(|held| held.version.number() != version.number())
+        {
+            self.remove(now, removal);
+            self.holdings.push(Holding::new(version, now));
+        }
+    }
+
+    fn remove(&mut self, now: Time, removal: Removal) {
+        if let Some(held) = self.holdings.last_mut()
+            && held.removal.is_none()
+        {
+            held.until = now;
+            held.removal = Some(removal);
+        }
+    }
+}

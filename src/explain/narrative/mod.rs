@@ -1,0 +1,283 @@
+//! Tells the story of an example as a few steps. The terminal, the chart, and the playground all
+//! show these same words.
+//!
+//! Each step happens in a lane, whose name is the subject of its sentence: "Edge cache in Tokyo"
+//! plus "stores the old value". A chart shows the subject once, and the predicates at the events.
+
+mod flow;
+mod flow_context;
+mod stale_value;
+pub(crate) mod words;
+
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use edgelag_base::{Duration, LocationIx, Time};
+use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
+use edgelag_report::charts::Tone;
+use edgelag_report::charts::story::Arrow;
+use edgelag_report::text::names::city;
+use edgelag_sim::oracle::Cause;
+use edgelag_sim::{Record, Tier};
+
+use crate::analysis::{Example, Explanation, LostUpdate, Overwrite, Reason};
+use stale_value::StaleValue;
+use words::{format_time, old_value};
+
+/// The steps that led to a stale read, a failed flow, or a lost update.
+#[derive(Debug)]
+pub struct Narrative<'a> {
+    case: &'a Case,
+    /// What goes wrong and why, such as `Reads are stale because a replica lags behind`.
+    pub headline: String,
+    /// Which example this is, and where to find it in the trial.
+    pub caption: String,
+    /// In time order. There is at least one.
+    pub steps: Vec<NarrativeStep>,
+    pub(crate) lanes: Vec<Lane>,
+}
+
+/// One event of a [`Narrative`].
+#[derive(Debug)]
+pub struct NarrativeStep {
+    /// Its time in the trial.
+    pub at: Time,
+    /// A predicate for [`Narrative::subject`].
+    pub text: String,
+    pub(crate) lane: usize,
+    pub(crate) tone: Tone,
+    pub(crate) arrow: Option<Arrow>,
+}
+
+/// A user or a component.
+#[derive(Debug)]
+pub(crate) struct Lane {
+    pub(crate) name: String,
+    pub(crate) level: Level,
+    pub(crate) periods: Vec<Period>,
+}
+
+/// Orders lanes so that values flow from top to bottom.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Level {
+    Writer,
+    Store,
+    Replica,
+    Cache(Reverse<Tier>),
+    Reader,
+}
+
+#[derive(Debug)]
+pub(crate) struct Period {
+    pub(crate) times: Range<Time>,
+    pub(crate) tone: Tone,
+    pub(crate) label: String,
+    pub(crate) is_stale: bool,
+}
+
+impl<'a> Narrative<'a> {
+    /// Tells the story of an example from one of the case's trials.
+    pub fn new(case: &'a Case, example: &Example) -> Narrative<'a> {
+        let mut narrative = Narrative {
+            case,
+            headline: String::new(),
+            caption: String::new(),
+            steps: Vec::new(),
+            lanes: Vec::new(),
+        };
+        match example {
+            Example::StaleRead(read) => narrative.tell_stale_read(read),
+            Example::FailedFlow(flow) => narrative.tell_failed_flow(flow),
+            Example::LostUpdate(update) => narrative.tell_lost_update(update),
+        }
+
+        narrative.steps.sort_by_key(|step| step.at);
+        narrative
+    }
+
+    /// Returns who or what acts in a step.
+    pub fn subject(&self, step: &NarrativeStep) -> &str {
+        &self.lanes[step.lane].name
+    }
+
+    /// Returns the time since the first step.
+    pub(crate) fn elapsed(&self, step: &NarrativeStep) -> Duration {
+        step.at.since(self.steps[0].at)
+    }
+
+    fn tell_stale_read(&mut self, explanation: &Explanation) {
+        let facts = &explanation.facts;
+        let (read, write) = (&facts.read, &facts.missed.record);
+        let value = StaleValue::new(facts, None);
+
+        let which = match explanation.pick.reason {
+            Reason::Typical | Reason::OfCause(_) => "A typical stale read",
+            Reason::Worst => "The trial's stalest read",
+            Reason::Chosen => "The selected read",
+            Reason::Nearest => "The stale read nearest to the requested time",
+        };
+        self.headline = format!("Reads are stale because {}", value.cause());
+        self.caption = format!("{which}: {}", self.locate(read, &facts.key_name));
+
+        let store = self.store_lane(None, write, read);
+        let writer = self.lane_at(Level::Writer, "Writer", write.location);
+        let mut text = match write.kind {
+            OpKind::Delete => "deletes the value".to_owned(),
+            _ => "writes a new value".to_owned(),
+        };
+        if facts.cause == Cause::ReplicaBehind
+            && let [only] = facts.missed.acknowledged[..]
+        {
+            text += &format!(", acknowledged only by {}", self.city(only));
+        }
+        self.step(writer, facts.missed.committed, Tone::New, text)
+            .arrow = Some(Arrow::To(store));
+
+        let source = value.tell(self, store);
+        let reader = self.lane_at(Level::Reader, "Reader", read.location);
+        let action = if facts.snapshot.read_at > read.begun {
+            "starts a read that gets"
+        } else {
+            "gets"
+        };
+        let mut text = format!("{action} {}", old_value(read));
+        if facts.behind > 1 {
+            text += &format!(", {} versions behind", facts.behind);
+        }
+        self.step(reader, read.begun, Tone::Failed, text).arrow = Some(Arrow::From(source));
+        value.tell_detours(self, reader);
+    }
+
+    fn tell_lost_update(&mut self, update: &LostUpdate) {
+        let Overwrite { lost, get, put, .. } = &update.overwrite;
+        let value = update
+            .stale
+            .as_ref()
+            .map(|facts| StaleValue::new(facts, None));
+        let cause = value
+            .as_ref()
+            .map_or("two clients modify the same version", StaleValue::cause);
+        let key = self.case.key_name(put.namespace, put.key);
+        self.headline = format!("Updates are lost because {cause}");
+        self.caption = format!("A typical lost update: {}", self.locate(get, &key));
+
+        let store = self.store_lane(None, lost, get);
+        let first = self.lane_at(Level::Writer, "Writer A", lost.location);
+        self.step(first, effective_time(lost), Tone::New, "saves a change")
+            .arrow = Some(Arrow::To(store));
+
+        let source = value.map_or(store, |value| value.tell(self, store));
+        let second = self.lane_at(Level::Reader, "Writer B", get.location);
+        let text = format!("reads {}", old_value(get));
+        self.step(second, get.begun, Tone::Old, text).arrow = Some(Arrow::From(source));
+
+        let erased = effective_time(put);
+        self.step(
+            second,
+            erased,
+            Tone::Failed,
+            "writes it back and erases the change",
+        )
+        .arrow = Some(Arrow::To(store));
+        self.interrupt(store, erased..Time::NEVER, "change lost");
+    }
+
+    /// Adds the lane that shows what a read should return before and after a `write`.
+    fn store_lane(&mut self, key: Option<&str>, write: &Record, old_read: &Record) -> usize {
+        let lane = self.lane(Level::Store, words::with_key("Store", key));
+        let committed = effective_time(write);
+        self.period(
+            lane,
+            Time::MIN..committed,
+            Tone::Old,
+            words::old_label(old_read),
+        );
+        self.period(
+            lane,
+            committed..Time::NEVER,
+            Tone::New,
+            words::new_label(write),
+        );
+        lane
+    }
+
+    /// Returns the lane with this name, and adds it if it's new.
+    fn lane(&mut self, level: Level, name: String) -> usize {
+        self.lanes
+            .iter()
+            .position(|lane| lane.name == name)
+            .unwrap_or_else(|| {
+                self.lanes.push(Lane {
+                    name,
+                    level,
+                    periods: Vec::new(),
+                });
+                self.lanes.len() - 1
+            })
+    }
+
+    fn lane_at(&mut self, level: Level, role: &str, location: LocationIx) -> usize {
+        self.lane(level, format!("{role} in {}", self.city(location)))
+    }
+
+    fn step(
+        &mut self,
+        lane: usize,
+        at: Time,
+        tone: Tone,
+        text: impl Into<String>,
+    ) -> &mut NarrativeStep {
+        self.steps.push_mut(NarrativeStep {
+            at,
+            text: text.into(),
+            lane,
+            tone,
+            arrow: None,
+        })
+    }
+
+    fn period(&mut self, lane: usize, times: Range<Time>, tone: Tone, label: &str) -> &mut Period {
+        self.lanes[lane].periods.push_mut(Period {
+            times,
+            tone,
+            label: label.to_owned(),
+            is_stale: false,
+        })
+    }
+
+    /// Cuts a failure, such as an outage, into the periods that a lane already has.
+    fn interrupt(&mut self, lane: usize, failure: Range<Time>, label: &str) {
+        for period in std::mem::take(&mut self.lanes[lane].periods) {
+            let Range { start, end } = period.times;
+            for rest in [start..end.min(failure.start), start.max(failure.end)..end] {
+                if !rest.is_empty() {
+                    self.period(lane, rest, period.tone, &period.label).is_stale = period.is_stale;
+                }
+            }
+        }
+        self.period(lane, failure, Tone::Failed, label);
+    }
+
+    fn city(&self, location: LocationIx) -> String {
+        city(&self.case.locations[location])
+    }
+
+    /// Identifies an operation by the values that `--key`, `--location`, and `--at` take.
+    fn locate(&self, operation: &Record, key: &str) -> String {
+        let mut key = words::shorten(key);
+        if self.case.namespaces.len() > 1 {
+            key += &format!(" of {}", self.case.namespaces[operation.namespace].name);
+        }
+        format!(
+            "key {key} in {} at {}",
+            self.city(operation.location),
+            format_time(operation.begun)
+        )
+    }
+}
+
+/// Returns the time that staleness is measured at: a write's commit, or else the start.
+fn effective_time(operation: &Record) -> Time {
+    operation.committed().unwrap_or(operation.begun)
+}

@@ -1,0 +1,381 @@
+//! Tells how an old value got from the replicas, through the caches, to a read.
+
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use itertools::Itertools;
+
+use edgelag_base::Time;
+use edgelag_report::charts::Tone;
+use edgelag_report::charts::story::Arrow;
+use edgelag_report::text::format::capitalized;
+use edgelag_sim::Tier;
+use edgelag_sim::oracle::{Cause, Loss, ResponseSource};
+
+use super::words::{format_duration, new_label, old_label, old_value, with_key};
+use super::{Level, Narrative};
+use crate::analysis::{CacheEntry, Holding, NodeId, ReadHistory, RedirectionReason, Removal};
+
+/// In a larger read quorum, only the first replicas get a lane.
+const MAX_REPLICAS: usize = 3;
+
+pub(super) struct StaleValue<'a> {
+    facts: &'a ReadHistory,
+    /// The key's name, if the story has a second key.
+    key: Option<&'a str>,
+}
+
+/// Why the missed write's purge didn't prevent the stale read.
+#[derive(Clone, Copy)]
+enum PurgeFault {
+    Lost,
+    /// It arrived at this time, before the old value did.
+    Early(Time),
+    Late,
+}
+
+impl<'a> StaleValue<'a> {
+    pub(super) fn new(facts: &'a ReadHistory, key: Option<&'a str>) -> StaleValue<'a> {
+        StaleValue { facts, key }
+    }
+
+    /// Returns a clause that follows "because".
+    pub(super) fn cause(&self) -> &'static str {
+        let cause = self.facts.cause;
+        let blamed = Tier::ALL
+            .into_iter()
+            .find(|&tier| Cause::from_tier(tier) == cause);
+        match (blamed.and_then(|tier| self.purge_fault(tier)), cause) {
+            (Some(PurgeFault::Lost), _) => "a purge is lost",
+            (Some(PurgeFault::Early(_)), _) => "the old value arrives after the purge",
+            (Some(PurgeFault::Late), _) => "the purge is still on its way",
+            (None, Cause::LocalCache) => "a local cache still has the old value",
+            (None, Cause::EdgeCache) => "an edge cache still has the old value",
+            (None, Cause::UpperCache) => "an upper cache still has the old value",
+            (None, Cause::NegativeEntry) => "a cache still has \"not found\"",
+            (None, Cause::Revalidating) => "a cache responds first and refreshes later",
+            (None, Cause::StaleIfError) => "a cache can't refresh its expired entry",
+            (None, Cause::Coalesced) => "a read joins a fetch from before the write",
+            (None, Cause::ReplicaBehind) if self.setback().is_some() => {
+                "a replica goes back to the old value"
+            }
+            (None, Cause::ReplicaBehind) => "a replica lags behind",
+            (None, Cause::LostWrite) => "a failure destroys the write",
+            (None, Cause::ChangeStream) => "the change feed lags behind",
+            (None, Cause::Promotion) => "a failover loses the write",
+            (None, Cause::WrongClock) => "a wrong clock gave the old value a later timestamp",
+            (None, Cause::Overwritten) => "an older change replaces the new value",
+            (None, Cause::PastRead) => "reads use an old snapshot",
+        }
+    }
+
+    /// Adds the replicas and caches below the `store` lane. Returns the lane that serves the read.
+    pub(super) fn tell(&self, narrative: &mut Narrative, store: usize) -> usize {
+        let facts = self.facts;
+        let (fetched, committed) = (facts.snapshot.read_at, facts.missed.committed);
+        let entries = facts.value_path.entries().collect_vec();
+
+        // A replica that was up to date when it was read would only repeat the store's lane.
+        let mut source = store;
+        if fetched >= committed {
+            source = self.tell_replicas(narrative).unwrap_or(store);
+        } else if entries
+            .first()
+            .is_none_or(|(_, entry)| entry.held.since > committed)
+        {
+            let text = format!("returns {} to an earlier request", old_value(&facts.read));
+            narrative.step(store, fetched, Tone::Old, text);
+        }
+
+        for (position, &(tier, entry)) in entries.iter().enumerate() {
+            let is_last = position + 1 == entries.len();
+            source = self.tell_cache(narrative, tier, entry, source, is_last);
+        }
+        source
+    }
+
+    /// Adds the failovers and hedges that took the read to another location.
+    pub(super) fn tell_detours(&self, narrative: &mut Narrative, reader: usize) {
+        for detour in &self.facts.served.detours {
+            let action = match detour.why {
+                RedirectionReason::Hedged => "hedges the read to",
+                RedirectionReason::Down { .. } => "fails over to",
+            };
+            let text = format!("{action} {}", narrative.city(detour.to));
+            narrative.step(reader, detour.sent, Tone::Neutral, text);
+        }
+    }
+
+    /// Adds the replicas that lost the write or lacked it. Returns the last responder's lane.
+    fn tell_replicas(&self, narrative: &mut Narrative) -> Option<usize> {
+        let facts = self.facts;
+        if let Some((replica, [before, after])) = self.setback() {
+            let text = match before.removal {
+                Some(Removal::RolledBack(Loss::Disk)) => "loses the write to a disk failure",
+                Some(Removal::RolledBack(Loss::Promotion)) => "drops the write after a failover",
+                Some(Removal::RolledBack(Loss::Wipe)) => "copies a primary that restarted empty",
+                _ if before.version.is_absent() => "goes back to the deleted value",
+                _ => "goes back to an older write",
+            };
+            let lane = self.lane(narrative, replica);
+            let mut outages = facts.timeline.nodes[&replica].outages.iter();
+            if let Some(outage) =
+                outages.find(|outage| (before.since..after.since).contains(&outage.start))
+            {
+                narrative.step(lane, outage.start, Tone::Neutral, "goes down");
+            }
+            narrative.step(lane, after.since, Tone::Old, text);
+        }
+
+        let mut promotions = facts.timeline.promotions.iter();
+        if let Some(promotion) =
+            promotions.rfind(|promotion| promotion.at <= facts.snapshot.read_at)
+            && (facts.cause == Cause::Promotion || promotion.at > facts.missed.record.begun)
+        {
+            let lane = self.lane(narrative, promotion.primary);
+            narrative.step(lane, promotion.at, Tone::Neutral, "becomes the primary");
+        }
+
+        let mut last = None;
+        for (replica, read_at) in self.responders().into_iter().take(MAX_REPLICAS) {
+            let lane = self.lane(narrative, replica);
+            if facts.missed.unreachable.contains(&replica.location) {
+                narrative.step(
+                    lane,
+                    facts.missed.committed,
+                    Tone::Old,
+                    "misses the write in a network fault",
+                );
+            }
+            let mut received = facts.timeline.nodes[&replica].received.iter();
+            if let Some(&(_, at)) =
+                received.find(|(version, _)| *version == facts.missed.record.version())
+                && at <= read_at
+                && facts.cause == Cause::ReplicaBehind
+            {
+                narrative.step(
+                    lane,
+                    at,
+                    Tone::Neutral,
+                    "logs the write without applying it",
+                );
+            }
+            narrative.step(
+                lane,
+                read_at,
+                Tone::Old,
+                format!("returns {}", old_value(&facts.read)),
+            );
+
+            // After a loss, the next write may be hours away, and would only stretch the chart.
+            let next = facts
+                .new_values_at(replica)
+                .find(|held| held.until > read_at);
+            if let Some(next) = next
+                && next.since >= read_at
+                && !facts.cause.is_loss()
+            {
+                let is_missed_write =
+                    next.version.number() == facts.missed.record.version().number();
+                let text = if is_missed_write {
+                    "catches up"
+                } else {
+                    "receives a later write"
+                };
+                narrative.step(lane, next.since, Tone::New, text);
+            }
+            last = Some(lane);
+        }
+        last
+    }
+
+    /// Returns the replicas that were read, and when. Write-through fills a cache without any.
+    fn responders(&self) -> Vec<(NodeId, Time)> {
+        let path = &self.facts.value_path;
+        let replicas = self.facts.replicas.iter().copied();
+
+        // A coordinator that holds the value asks nobody.
+        if path.responses.is_empty()
+            && let Some(reply) = path.replied
+        {
+            let coordinator = replicas
+                .clone()
+                .find(|replica| replica.location == reply.at);
+            return Vec::from_iter(coordinator.zip(Some(self.facts.snapshot.read_at)));
+        }
+
+        // A response with the new value can arrive at the same instant, but too late to count.
+        path.responses
+            .iter()
+            .filter(|response| !self.facts.is_seen_by(response.version))
+            .unique_by(|response| response.replica)
+            .filter_map(|response| {
+                replicas
+                    .clone()
+                    .find(|replica| replica.number == response.replica.0)
+                    .zip(Some(response.read_at))
+            })
+            .collect()
+    }
+
+    /// Returns the last replica that went back to an old value, if that made the read stale.
+    fn setback(&self) -> Option<(NodeId, &'a [Holding; 2])> {
+        let facts = self.facts;
+        let suspects = if facts.cause.is_loss() {
+            facts.replicas.clone()
+        } else {
+            self.responders()
+                .into_iter()
+                .map(|(replica, _)| replica)
+                .collect()
+        };
+        suspects
+            .into_iter()
+            .filter_map(|replica| Some((replica, facts.setback_at(replica)?)))
+            .max_by_key(|(_, [_, after])| after.since)
+    }
+
+    /// Adds a cache that got the old value from the `source` lane, and returns its own lane.
+    fn tell_cache(
+        &self,
+        narrative: &mut Narrative,
+        tier: Tier,
+        entry: CacheEntry,
+        source: usize,
+        is_last: bool,
+    ) -> usize {
+        let facts = self.facts;
+        let held = entry.held;
+        let lane = self.lane(narrative, entry.cache);
+
+        match self.purge_fault(tier) {
+            Some(PurgeFault::Lost) => {
+                narrative.step(
+                    lane,
+                    facts.missed.committed,
+                    Tone::Neutral,
+                    "never gets the purge",
+                );
+            }
+            Some(PurgeFault::Early(at)) => {
+                narrative.step(lane, at, Tone::Neutral, "is purged too early");
+            }
+            Some(PurgeFault::Late) | None => {}
+        }
+        let text = format!("stores {}", old_value(&facts.read));
+        narrative.step(lane, held.since, Tone::Old, text).arrow = Some(Arrow::From(source));
+
+        let ends = held.valid_until();
+        let served_at = if is_last {
+            facts.served.arrived.max(facts.read.begun)
+        } else {
+            facts.snapshot.relayed_at
+        };
+        let event = match held.removal {
+            _ if held.expires <= held.until => "reaches its TTL",
+            Some(Removal::Purged) => "is purged",
+            Some(Removal::Evicted) => "evicts the entry",
+            Some(Removal::Outage) => "is emptied by an outage",
+            _ => "replaces the entry",
+        };
+
+        let was_expired = facts.snapshot.past_ttl
+            || matches!(
+                facts.source,
+                ResponseSource::Revalidating | ResponseSource::StaleIfError
+            );
+        let rules = narrative.case.namespaces[facts.read.namespace].tier(tier);
+        if rules.is_some_and(|rules| rules.sliding_ttl.is_some()) && held.expires <= held.until {
+            // Reads move the expiry, and the trace doesn't say how far.
+            self.old_period(narrative, lane, ends..served_at);
+        } else if ends < served_at && was_expired {
+            narrative.step(
+                lane,
+                ends,
+                Tone::Old,
+                format!("{event}, but keeps serving the value"),
+            );
+            narrative.period(lane, ends..served_at, Tone::Old, "expired");
+        } else if is_last && ends != Time::NEVER {
+            narrative.step(lane, ends, Tone::Neutral, event);
+        }
+        lane
+    }
+
+    /// Returns `None` if the missed write sent no purge to this tier, or the purge worked.
+    fn purge_fault(&self, tier: Tier) -> Option<PurgeFault> {
+        let facts = self.facts;
+        let stored = facts.value_path.entry(tier)?.held.since;
+        let &(_, arrives) = facts
+            .missed
+            .purges
+            .iter()
+            .find(|&&(purged, _)| purged == tier)?;
+
+        match arrives {
+            None => Some(PurgeFault::Lost),
+            Some(at) if at <= stored => Some(PurgeFault::Early(at)),
+            Some(at) if at >= facts.read.begun => Some(PurgeFault::Late),
+            Some(_) => None,
+        }
+    }
+
+    /// Returns a node's lane. A new one is filled from the timeline.
+    fn lane(&self, narrative: &mut Narrative, node: NodeId) -> usize {
+        let facts = self.facts;
+        let has_neighbor = facts
+            .replicas
+            .iter()
+            .any(|other| other.location == node.location && *other != node);
+        let (level, role) = match node.tier {
+            Some(tier) => (
+                Level::Cache(Reverse(tier)),
+                format!("{} cache", capitalized(tier.name())),
+            ),
+            None if has_neighbor => (Level::Replica, format!("Replica {}", node.number + 1)),
+            None => (Level::Replica, "Replica".to_owned()),
+        };
+        let name = format!("{role} in {}", narrative.city(node.location));
+        let lane = narrative.lane(level, with_key(&name, self.key));
+        if !narrative.lanes[lane].periods.is_empty() {
+            return lane;
+        }
+
+        // The story only distinguishes old from new, so back-to-back versions can merge.
+        let history = &facts.timeline.nodes[&node];
+        let is_new = |held: &Holding| facts.is_seen_by(held.version);
+        for run in history
+            .holdings
+            .chunk_by(|a, b| is_new(a) == is_new(b) && a.valid_until() == b.since)
+        {
+            let times = run[0].since..run[run.len() - 1].valid_until();
+            if is_new(&run[0]) {
+                narrative.period(lane, times, Tone::New, new_label(&facts.missed.record));
+            } else {
+                self.old_period(narrative, lane, times);
+            }
+        }
+        for outage in &history.outages {
+            narrative.interrupt(lane, outage.clone(), "down");
+        }
+        lane
+    }
+
+    /// Adds an old value, which is stale from the commit on.
+    fn old_period(&self, narrative: &mut Narrative, lane: usize, times: Range<Time>) {
+        let committed = self.facts.missed.committed;
+        narrative.period(
+            lane,
+            times.start..times.end.min(committed),
+            Tone::Old,
+            old_label(&self.facts.read),
+        );
+
+        let stale = times.start.max(committed)..times.end;
+        let label = match stale.end {
+            Time::NEVER => "stale".to_owned(),
+            end => format!("stale for {}", format_duration(end.since(stale.start))),
+        };
+        narrative.period(lane, stale, Tone::Old, &label).is_stale = true;
+    }
+}

@@ -1,0 +1,74 @@
+//! Words and number formats that all stories share.
+
+use edgelag_base::{Duration, Failure, Time};
+use edgelag_report::text::numbers::exact_time;
+use edgelag_scenario::text::escape;
+use edgelag_sim::Record;
+
+const NOT_FOUND: &str = "\"not found\"";
+
+/// Names what an outdated read returned, as the object of a sentence.
+pub(super) fn old_value(read: &Record) -> &'static str {
+    if read.version().is_absent() {
+        NOT_FOUND
+    } else {
+        "the old value"
+    }
+}
+
+pub(super) fn old_label(read: &Record) -> &'static str {
+    old_value(read).trim_start_matches("the ")
+}
+
+pub(super) fn new_label(write: &Record) -> &'static str {
+    if write.version().is_absent() {
+        "deleted"
+    } else {
+        "new value"
+    }
+}
+
+/// Tells the lanes of two keys apart.
+pub(super) fn with_key(lane: &str, key: Option<&str>) -> String {
+    key.map_or_else(|| lane.to_owned(), |key| format!("{lane} ({key})"))
+}
+
+/// Truncates a key from a trace, which can have any length.
+pub(super) fn shorten(key: &str) -> String {
+    const MAX_CHARS: usize = 60;
+
+    match key.char_indices().nth(MAX_CHARS) {
+        Some((end, _)) => format!("{}…", escape(&key[..end])),
+        None => escape(key),
+    }
+}
+
+/// Says why an operation failed, as a clause.
+pub(crate) const fn failure_reason(failure: Failure) -> &'static str {
+    match failure {
+        Failure::Throttled => "it hit a rate limit",
+        Failure::Overloaded => "the server queue was full",
+        Failure::Unavailable => "too few replicas were available",
+        Failure::StoreError => "the store returned an error",
+        Failure::Conflict => "another write had changed the value",
+        Failure::TimedOut => "the request timed out",
+    }
+}
+
+/// Formats a trial time in seconds, to the millisecond.
+pub(crate) fn format_time(time: Time) -> String {
+    // Rounds half up, for negative times too.
+    let millis = time
+        .signed_nanos()
+        .saturating_add(500_000)
+        .div_euclid(1_000_000);
+
+    let sign = if millis < 0 { "−" } else { "" };
+    let millis = millis.unsigned_abs();
+    format!("{sign}{}.{:03} s", millis / 1_000, millis % 1_000)
+}
+
+/// Formats a duration with three significant digits.
+pub(crate) fn format_duration(span: Duration) -> String {
+    exact_time(span.as_secs_f64())
+}
