@@ -98,7 +98,7 @@ fn all_forms_give_one_summary() {
 
 #[test]
 #[ignore = "slow"]
-fn all_forms_give_one_summary_of_100_comparisons() {
+fn before_release_all_forms_give_one_summary_of_100_comparisons() {
     let with_difference = assert_one_summary_of(100);
     assert!(with_difference > 33, "{with_difference} have a difference");
 }

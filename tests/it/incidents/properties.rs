@@ -90,7 +90,7 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
 /// of both intervals, and can also move a detected phase boundary by one step of 25%.
 #[test]
 #[ignore = "slow"]
-fn calm_time_changes_no_reported_value() {
+fn before_release_calm_time_changes_no_reported_value() {
     let (mut compared, mut changed) = (0, Vec::new());
     for seed in 0..28 {
         let short = Run::new(&draw_scenario(seed, 40, 150), "");
@@ -126,7 +126,7 @@ fn calm_time_changes_no_reported_value() {
 /// errors, nor change an incident's totals. The allowance for chance is the same as above.
 #[test]
 #[ignore = "slow"]
-fn a_harmless_peak_changes_no_damage() {
+fn before_release_a_harmless_peak_changes_no_damage() {
     const PEAKS: [(u32, u32); 5] = [(0, 140), (30, 100), (42, 90), (2, 43), (45, 2)];
 
     let (mut compared, mut changed) = (0, Vec::new());

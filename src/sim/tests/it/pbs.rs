@@ -238,7 +238,7 @@ fn lnkd_ssd() {
 /// p99.9. Ten million keep chance well within the tolerance of 3%.
 #[test]
 #[ignore = "slow"]
-fn lnkd_disk() {
+fn before_release_lnkd_disk() {
     let isolated_writes = format!(
         "namespace.pbs.visibility.isolated_writes={}",
         10_000_000 / TRIALS

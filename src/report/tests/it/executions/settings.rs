@@ -250,7 +250,7 @@ fn the_generator_has_all_cache_options() {
 /// A new setting fails here until the generator has it.
 #[test]
 #[ignore = "slow"]
-fn executions_agree_on_all_settings() {
+fn before_release_executions_agree_on_all_settings() {
     let mut coverage = Coverage::new();
     assert_agreement(1_500, |sample| coverage.add(sample));
     assert_agreement_on_flows(200, |sample| coverage.add(sample));

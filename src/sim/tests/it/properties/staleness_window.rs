@@ -115,7 +115,7 @@ fn no_read_misses_a_write_after_its_staleness_window() {
 
 #[test]
 #[ignore = "slow"]
-fn no_read_misses_a_write_after_its_staleness_window_with_any_settings() {
+fn before_release_no_read_misses_a_write_after_its_staleness_window_with_any_settings() {
     for scenarios in [
         Scenarios::simultaneous_events(),
         Scenarios::all_settings(),

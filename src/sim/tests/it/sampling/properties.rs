@@ -59,7 +59,7 @@ impl Mean {
 /// degrees of freedom, chance exceeds 5.5 standard errors in one of 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
-fn weighted_counts_have_the_expectation_of_full_counts() {
+fn before_release_weighted_counts_have_the_expectation_of_full_counts() {
     let mut compared = 0;
     let cases = Scenarios::read_heavy().check(80, |full| {
         let Some(sampled) = full.sampled() else {
