@@ -5,7 +5,8 @@
     benches/audit/why.py --seed 1 --count 30
 
 The questions are those of the family `ttl`. Their messages take no time, so purges remove all stale
-reads, and no fix is better. It fails if fewer than 90% of the answers say so.
+reads. With only one cache, so does write-through, and it needs fewer origin requests. The audit
+fails if fewer than 90% of the answers name that fix first.
 """
 
 import argparse
@@ -14,14 +15,19 @@ import os
 import subprocess
 import sys
 import tempfile
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from audit import TARGET
 from questions import draw
 
-RIGHT = "purge on each write"
 MIN_RIGHT = 0.9
+
+
+def right_fix(question):
+    cities = tomllib.loads(question.scenario)["client"]["users"]["at"]
+    return "write-through" if len(cities) == 1 else "purge on each write"
 
 
 def best_fixes(edgelag, question):
@@ -50,7 +56,7 @@ def main():
 
     right = 0
     for number, answer in enumerate(answers):
-        if isinstance(answer, list) and answer[:1] == [RIGHT]:
+        if isinstance(answer, list) and answer[:1] == [right_fix(questions[number])]:
             right += 1
         else:
             print(f"--seed {arguments.seed} ttl:{number}: {answer}")
