@@ -31,12 +31,11 @@ COMMANDS = [
     "run scenarios/policies-side-by-side.toml",
     "run scenarios/partition.toml",
     "run scenarios/bench/global-kv.toml",
-    # One preset of each kind: caches, a quorum, a primary, consensus, gossip.
+    # One preset of each kind: caches, a quorum, a primary, consensus.
     "run tools/cards/workloads/workers-kv.toml",
     "run tools/cards/workloads/cassandra-local-quorum.toml",
     "run tools/cards/workloads/postgres-async.toml",
     "run tools/cards/workloads/dynamodb-mrsc.toml",
-    "run tools/cards/workloads/corrosion.toml",
 ]
 
 

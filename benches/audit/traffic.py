@@ -5,12 +5,10 @@ import random
 
 CITIES = ["SJC", "IAD", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"]
 STORES = ["IAD", "FRA", "SIN"]
-PRESETS = """workers-kv durable-objects fastly-kv cloudfront-kvs vercel-edge-config netlify-blobs
-    vercel-blob alibaba-esa fb-memcache cdn-purge-fastly tao litefs turso-embedded postgres-async
-    postgres-sync mysql-replicas aurora-global mongodb-nearest redis-replicas elasticache-global
-    cosmos-eventual dynamo-quorum cassandra-one riak cassandra-local-quorum dynamodb dynamodb-mrec
-    dynamodb-dax corrosion deno-kv spanner-stale cockroachdb etcd-serializable consul-stale
-    zookeeper"""
+PRESETS = """workers-kv durable-objects vercel-edge-config cdn-purge-fastly primary-backup
+    turso-embedded postgres-async postgres-sync mysql-replicas mongodb-nearest redis-replicas
+    elasticache-global cosmos-eventual dynamo-quorum cassandra-one cassandra-local-quorum dynamodb
+    dynamodb-mrec spanner-stale cockroachdb etcd-serializable zookeeper"""
 # Service times have this placeholder until the load of the servers is known.
 SERVICE = "0.0001s"
 

@@ -19,7 +19,7 @@ pub use load::{
     Workloads, is_scenario_file, load, load_side_by_side, load_with_policies,
     merged_toml_with_sources, values_of_preset,
 };
-pub use presets::{Checked, Evidence, Preset, preset_named, presets, suggest_preset};
+pub use presets::{Evidence, Preset, preset_named, presets, suggest_preset};
 pub use resolve::thresholds::parse_selector;
 pub use schema::schema;
 pub use starter::starter_scenario;

@@ -4,7 +4,7 @@ mod marks;
 
 use crate::text::nearest;
 
-pub use marks::{Checked, Evidence};
+pub use marks::Evidence;
 
 /// Precedes the name of a preset in the names of source texts.
 pub(crate) const PRESET_PREFIX: &str = "preset:";
@@ -22,23 +22,11 @@ pub struct Preset {
     pub text: &'static str,
 }
 
-impl Preset {
-    /// When it was last held against its sources; `None` if its text does not say.
-    pub fn checked(&self) -> Option<Checked<'static>> {
-        Checked::in_head(self.text)
-    }
-}
-
 /// The services that place their replicas themselves. Customers can at most give a hint or a
 /// jurisdiction.
-pub(crate) const PLACED_BY_VENDOR: [&str; 10] = [
-    "alibaba-esa",
-    "cloudfront-kvs",
+pub(crate) const PLACED_BY_VENDOR: [&str; 5] = [
     "d1-replicas",
-    "deno-kv",
     "durable-objects",
-    "fastly-kv",
-    "gcore-fastedge",
     "vercel-edge-config",
     "workers-kv",
     "workers-kv-instant",
@@ -69,34 +57,12 @@ presets! {
         "Cloudflare Durable Objects: an object for each key, in a data center near its creator",
 
     // Edge stores and caches.
-    "fastly-kv" as "Fastly KV":
-        "Fastly KV Store: copies at POPs, updated after an assumed delay",
-    "cloudfront-kvs" as "CloudFront KVS":
-        "AWS CloudFront KeyValueStore: a full copy of up to 5 MB at each edge",
     "vercel-edge-config" as "Vercel Global Config":
         "Vercel Global Config, formerly Edge Config: pushed in full to all regions within 10 s",
-    "gcore-fastedge" as "Gcore FastEdge":
-        "Gcore FastEdge KV: an instance at every edge, 1 to 2 s behind",
-    "quicksilver" as "Quicksilver":
-        "Cloudflare Quicksilver: all data pushed to every location, consistent within seconds",
-    "quicksilver-v2" as "Quicksilver v2":
-        "Cloudflare Quicksilver v2, 2025: like Quicksilver, with published read latencies",
-    "netlify-blobs" as "Netlify Blobs":
-        "Netlify Blobs, eventual: one region, edge copies up to 60 s old",
-    "netlify-blobs-strong" as "Netlify Blobs strong":
-        "Netlify Blobs, strong: every read goes to the single region",
-    "vercel-blob" as "Vercel Blob":
-        "Vercel Blob: one store behind a CDN, overwrites visible within 60 s",
-    "alibaba-esa" as "Alibaba ESA":
-        "Alibaba ESA Edge KV: one store that invalidates POP copies, which expire after 300 s",
-    "fb-memcache" as "Facebook memcache":
-        "Facebook memcache, 2013: look-aside caches with leases, invalidated by writes",
     "cdn-purge" as "CDN with purges":
         "A CDN purged by tag, p50 below 150 ms worldwide, as published by Cloudflare",
     "cdn-purge-fastly" as "Fastly CDN":
         "A CDN purged by key in 150 ms on average, as published by Fastly",
-    "cdn-shield-fastly" as "Fastly CDN with shield":
-        "A CDN with a shield near the origin and soft purges, as offered by Fastly",
     "dns" as "Textbook DNS":
         "Textbook DNS: a zone, resolvers and stub caches, with zone TTLs and negative caching",
 
@@ -104,10 +70,6 @@ presets! {
     "primary-backup" as "Textbook primary-backup":
         "Textbook: one primary with asynchronous backups, lag as published for TAO, reads at the \
          nearest replica",
-    "tao" as "TAO":
-        "Facebook TAO, 2013: a master region, replicas less than 1 s behind for 85% of the time",
-    "litefs" as "LiteFS":
-        "LiteFS: a primary elected by lease, replicas that follow within milliseconds",
     "turso-embedded" as "Turso embedded":
         "Turso (libSQL) embedded replicas: local files that pull from the primary every 60 s",
     "postgres-async" as "PostgreSQL async":
@@ -117,11 +79,7 @@ presets! {
     "postgres-failover" as "PostgreSQL failover":
         "PostgreSQL with Patroni: asynchronous replicas, one of which replaces a failed primary",
     "mysql-replicas" as "MySQL replicas":
-        "MySQL or MariaDB, semi-synchronous: one replica has received each write, all apply it \
-         later",
-    "aurora-global" as "Aurora Global":
-        "Amazon Aurora Global Database: one region writes, the others read and are less than 1 s \
-         behind",
+        "MySQL or MariaDB with asynchronous read replicas in two other regions",
     "mongodb-majority" as "MongoDB majority":
         "MongoDB: writes wait for a majority, reads at the primary",
     "mongodb-nearest" as "MongoDB nearest":
@@ -130,19 +88,14 @@ presets! {
         "Redis or Valkey with asynchronous replicas, reads at the nearest replica",
     "elasticache-global" as "ElastiCache Global":
         "Amazon ElastiCache Global Datastore: Valkey or Redis with clusters in two more regions",
-    "s3-replication" as "S3 replication":
-        "Amazon S3 with Replication Time Control: copies in other regions, nearly all within 15 \
-         min",
     "d1-replicas" as "D1 replicas":
         "Cloudflare D1 read replication: a primary, replicas with unbounded lag",
     "cosmos-strong" as "Cosmos DB strong":
         "Azure Cosmos DB, strong: every region has a write before it is acknowledged",
-    "cosmos-bounded" as "Cosmos DB bounded":
-        "Azure Cosmos DB, bounded staleness: writes throttled at 300 s or 100,000 operations",
     "cosmos-session" as "Cosmos DB session":
         "Azure Cosmos DB, session: read-your-writes with a token, other writes arrive in order",
     "cosmos-eventual" as "Cosmos DB eventual":
-        "Azure Cosmos DB, eventual, in one region: reads go to any one of four replicas",
+        "Azure Cosmos DB, eventual: reads go to any replica in the nearest region",
 
     // Every replica accepts writes.
     "dynamo-quorum" as "Dynamo quorum":
@@ -153,30 +106,14 @@ presets! {
         "Apache Cassandra, EACH_QUORUM: writes wait for a majority in each data center",
     "cassandra-one" as "Cassandra ONE":
         "Apache Cassandra, ONE: the nearest of six replicas responds",
-    "riak" as "Riak":
-        "Riak KV: N = 3, R = W = 2, sloppy, with hints and anti-entropy",
     "dynamodb" as "DynamoDB":
         "DynamoDB in one region: three zones, any of which serves an eventually consistent read",
-    "dynamodb-gsi" as "DynamoDB index":
-        "DynamoDB, read through a global secondary index, which follows its table",
     "dynamodb-mrec" as "DynamoDB eventual":
         "DynamoDB global tables, eventual (MREC): all regions accept writes and lag by about 1 s",
-    "dynamodb-dax" as "DynamoDB with DAX":
-        "DynamoDB behind a DAX cluster, whose nodes cache items for 5 min",
-    "redis-active-active" as "Redis Active-Active":
-        "Redis Enterprise Active-Active: every region accepts writes, local latency below 1 ms",
-    "corrosion" as "Corrosion":
-        "Corrosion (Fly.io): every server accepts writes and gossips them within seconds",
 
     // Consensus.
     "dynamodb-mrsc" as "DynamoDB strong":
         "DynamoDB global tables, strong (MRSC): three regions, two of which must store each write",
-    "dynamodb-mrsc-witness" as "DynamoDB with witness":
-        "DynamoDB global tables, strong (MRSC), with two replicas and a witness",
-    "deno-kv" as "Deno KV":
-        "Deno KV, eventual reads: a quorum in the primary region, replicas within 5 s",
-    "deno-kv-strong" as "Deno KV strong":
-        "Deno KV, strong reads: served in the primary region",
     "spanner" as "Spanner":
         "Google Spanner, strong reads: Paxos over two regions and a witness",
     "spanner-stale" as "Spanner stale reads":
@@ -189,19 +126,11 @@ presets! {
         "CockroachDB, GLOBAL table: consistent local reads, writes wait for 800 ms",
     "yugabytedb-follower" as "YugabyteDB follower":
         "YugabyteDB, follower reads: the nearest replica, data as of 30 s ago",
-    "foundationdb" as "FoundationDB":
-        "FoundationDB, two regions: logs in a satellite, an asynchronous remote region",
     "etcd" as "etcd":
         "etcd, linearizable reads: Raft over three regions, the leader confirms each read with a \
          majority",
     "etcd-serializable" as "etcd serializable":
         "etcd, serializable reads: any member responds from its applied state",
-    "consul" as "Consul":
-        "Consul, default reads: Raft, the leader responds while it holds its lease",
-    "consul-consistent" as "Consul consistent":
-        "Consul, consistent reads: the leader confirms each read with a majority",
-    "consul-stale" as "Consul stale reads":
-        "Consul, stale reads: any server responds from its own state",
     "zookeeper" as "ZooKeeper":
         "Apache ZooKeeper: ZAB, reads at the member that the client is connected to",
     "zookeeper-sync" as "ZooKeeper with sync":

@@ -181,6 +181,10 @@ pub(crate) enum MembershipChange {
     Detected(ReplicaIx),
     /// A replica returns.
     Up(ReplicaIx),
+    /// A managed service restarts a failed replica on another machine.
+    Restarts(ReplicaIx),
+    /// The leader checks whether it can hand off to the preferred location.
+    FailbackDue,
     /// A replica's request for missed writes reaches the leader, or another replica if there is no
     /// leader.
     RequestsMissed(ReplicaIx),

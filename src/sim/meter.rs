@@ -5,6 +5,7 @@ use edgelag_model::cache::{Snapshot, Tier};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::price::CostItem;
+use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
 use crate::counters::{CompletedRead, NamespaceTally, Segmented, weighted};
@@ -197,10 +198,15 @@ impl<'a> Meter<'a> {
         key: KeyId,
         response: Snapshot,
         is_from_leader: bool,
+        strong: Option<StrongRead>,
         weight: u64,
     ) {
         let has_value = response.failure.is_none() && !response.version.is_absent();
-        let bytes = has_value.then(|| self.sizes.get(key).as_u64());
+        let bytes = if has_value {
+            self.sizes.get(key).as_u64()
+        } else {
+            0
+        };
 
         self.tally.record(response.read_at, |tally| {
             let counts = tally.location(location);
@@ -209,11 +215,11 @@ impl<'a> Meter<'a> {
                 .at_primary
                 .count_times(is_from_leader, weight);
 
-            let Some(bytes) = bytes else { return };
             counts.origin_bytes += weighted(bytes, weight);
             if let Some(price) = &self.spec.price {
+                let is_strong = strong.is_some() || self.spec.policy.reads_are_fresh();
                 tally.further_units.origin_requests +=
-                    weighted(price.further_units(CostItem::OriginRequests, bytes), weight);
+                    weighted(price.read_units(bytes, is_strong) - 1, weight);
             }
         });
     }

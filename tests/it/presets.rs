@@ -1,6 +1,7 @@
 //! Presets in runs of the program, and their published cards.
 
 mod cards;
+mod settings;
 
 use edgelag_test_support::fixtures::workloads::PREFERENCES;
 
@@ -11,17 +12,18 @@ use crate::edgelag::Folder;
 fn a_system_beyond_its_limits_is_not_ranked() {
     let folder = Folder::empty().file("app.toml", PREFERENCES);
     let text = folder
-        .edgelag("run app.toml --on cloudfront-kvs,etcd,dynamodb-mrec")
+        .edgelag("run app.toml --on vercel-edge-config,etcd,dynamodb-mrec")
         .run()
         .exits(0)
         .stdout();
     let summary = text.split("\n\n").nth(1).unwrap();
     let lines: Vec<&str> = summary.lines().skip(1).map(str::trim).collect();
 
-    let refusal = "CloudFront KVS: the system does not allow 50 MB of values; the limit is 5 MB";
+    let refusal =
+        "Vercel Global Config: the system does not allow 50 MB of values; the limit is 1 MB";
     assert_eq!(lines[0], refusal);
     assert!(
-        lines.len() > 1 && !lines[1..].concat().contains("CloudFront"),
+        lines.len() > 1 && !lines[1..].concat().contains("Vercel"),
         "{text}"
     );
 }

@@ -284,8 +284,8 @@ fn every_scenario_has_a_question() {
 
     let mut wrong = Vec::new();
     for (name, text) in files("src/scenario/presets", &["toml"]) {
-        if !text.contains("# Expectation: ") || !text.contains("# Numbers: ") {
-            wrong.push(format!("{name}: no `# Expectation:` or no `# Numbers:`"));
+        if !text.contains("# Sources: ") {
+            wrong.push(format!("{name}: no `# Sources:`"));
         }
     }
     for (name, text) in scenarios {

@@ -46,7 +46,7 @@ pub enum Command {
     Worker(ExecutionArgs),
     /// Explain a stale read and compare fixes
     ///
-    /// Explains the stalest read in one trial: the missed write, and the version
+    /// Explains a typical stale read: the missed write, and the version
     /// that each cache and replica held. --location, --key, --namespace and --at select others.
     /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
     ///

@@ -33,6 +33,8 @@ pub struct Assessment {
     pub exceeded_limits: Vec<ExceededLimit>,
     /// The servers or link that can't keep up in the long run.
     pub overloaded: Option<Overload>,
+    /// Whether servers with an assumed capacity are busy, so that the case can't pass or fail.
+    depends_on_assumed_capacity: bool,
     /// The highest utilization of any machine in any phase, if one was measured.
     pub(super) utilization: Option<f64>,
     /// The fraction of requests that wait or are rejected, at the station where it is highest.
@@ -77,7 +79,11 @@ impl Assessment {
             objective: None,
             objective_definition: case.objective.clone(),
             exceeded_limits: all_exceeded_limits(case),
-            overloaded: summary.overload.clone(),
+            overloaded: match summary.assumed_servers {
+                Some(_) => None,
+                None => summary.overload.clone(),
+            },
+            depends_on_assumed_capacity: summary.assumed_servers.is_some(),
             waiting_fraction: 1.0 - lowest_idle_share(outcome),
             utilization: summary
                 .of_metric_with_phases(MetricName::Utilization)
@@ -91,6 +97,9 @@ impl Assessment {
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
             return Status::Fail;
+        }
+        if self.depends_on_assumed_capacity {
+            return Status::Inconclusive;
         }
         self.tightest().map_or(Status::Pass, |check| check.status)
     }
@@ -147,6 +156,7 @@ impl Assessment {
         ) {
             *own = worst_part(vec![own.clone(), other.clone()], objective);
         }
+        self.depends_on_assumed_capacity |= other.depends_on_assumed_capacity;
         if self.overloaded.is_none() {
             self.overloaded.clone_from(&other.overloaded);
         }

@@ -118,6 +118,13 @@ impl<'a> Candidate<'a> {
         results.main_cause(selection, &value)
     }
 
+    /// Returns the name of busy servers whose capacity is only a preset's assumption.
+    pub fn assumed_servers(&self) -> Option<&'a str> {
+        self.cases
+            .iter()
+            .find_map(|case| case.summary.assumed_servers.as_deref())
+    }
+
     /// The queue that a sample can't reproduce, unless it is overloaded, which is a result.
     pub fn unknown_queue(&self) -> Option<&'a UnknownQueue> {
         let mut queues = self.cases.iter().flat_map(|it| &it.summary.unknown_queue);
@@ -194,7 +201,7 @@ impl<'a> CaseResults<'a> {
         let rate = |key| self.summary.get(&scope, key).map(|row| row.estimate.value);
         match rate(measure).zip(rate(MetricKey::LOST_WRITE_RATE)) {
             Some((superseded, all)) if superseded > all / 2.0 => Cause::WrongClock,
-            _ if namespace.is_some_and(|it| it.policy.promotes()) => Cause::Promotion,
+            _ if namespace.is_some_and(|it| it.policy.failover_loses_writes()) => Cause::Promotion,
             _ => Cause::LostWrite,
         }
     }

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use edgelag_model::case::{Operator, Threshold};
 
-use super::metrics::{CaseMetrics, MetricPart, MetricValue, Missing};
+use super::metrics::{CaseMetrics, Lack, MetricPart, MetricValue, Missing};
 use super::untested::lack;
 
 edgelag_base::named! {
@@ -96,6 +96,10 @@ impl Check {
             && let Some(lack) = lack(threshold, known, metrics)
         {
             value = Err(Missing::Untested(lack));
+        }
+
+        if metrics.summary().assumed_servers.is_some() {
+            value = Err(Missing::Untested(Lack::Queue));
         }
 
         let (finding, used) = match &value {

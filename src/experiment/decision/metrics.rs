@@ -74,7 +74,7 @@ pub enum Lack {
     Stalls,
     /// Incidents take up the whole trial, so no normal operation was measured.
     SteadyState,
-    /// The metric depends on a queue that the sample can't reproduce.
+    /// The metric depends on a queue that the sample can't reproduce, or whose capacity is assumed.
     Queue,
 }
 

@@ -17,6 +17,7 @@ use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
+use crate::summary::assumed_capacity::busy_assumed_servers;
 use crate::summary::sampled_queues::{cover_model_error, remove_unknown};
 use crate::trials::CaseTrials;
 
@@ -36,6 +37,8 @@ pub struct CaseSummary {
     /// How long errors or a backlog last after a cold start, if they occur and then end.
     pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
+    /// The name of busy servers whose capacity is only assumed, which makes the case inconclusive.
+    pub(crate) assumed_servers: Option<String>,
     /// The names of the faults that struck in any trial after the warm-up.
     pub(crate) observed_faults: FxHashSet<String>,
     /// The stations whose [`Stall`](edgelag_model::station::Stall) the trials may have missed.
@@ -134,6 +137,7 @@ impl CaseSummary {
                 .push(position);
         }
 
+        let overload = find_overload(outcome, phases);
         CaseSummary {
             label: outcome.case.label.clone(),
             unknown_queue: outcome.unknown_queue().cloned(),
@@ -141,7 +145,8 @@ impl CaseSummary {
             observed_faults: observed_faults(outcome),
             unseen_stalls: unseen_stalls(outcome),
             cold_start_time: phases.cold_start_time(),
-            overload: find_overload(outcome, phases),
+            assumed_servers: busy_assumed_servers(outcome.case, &rows, overload.as_ref()),
+            overload,
             judged_phases: phases.judged(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),

@@ -3,6 +3,7 @@
 //! `case_rows.rs` lists the rows of a case in their order. It takes them from one file for each
 //! subject, which adds them to a `ScopeTable`.
 
+mod assumed_capacity;
 mod caches;
 mod case_rows;
 mod case_summary;

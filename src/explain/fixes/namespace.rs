@@ -610,10 +610,16 @@ impl ChangeList<'_> {
                     let setting = "replication.consensus.reads=follower";
                     self.add(Customer(Adjustable::Reads), "no historical reads", setting);
                 }
-                if matches!(policy.reads, ConsensusRead::Local | ConsensusRead::Past(_)) {
+                if matches!(
+                    policy.reads,
+                    ConsensusRead::Local | ConsensusRead::Secondary | ConsensusRead::Past(_)
+                ) {
                     self.add_reads_at_leader();
                 }
-                if matches!(policy.reads, ConsensusRead::Local) {
+                if matches!(
+                    policy.reads,
+                    ConsensusRead::Local | ConsensusRead::Secondary
+                ) {
                     self.add_bounds("consensus", policy.bounds);
                 }
             }

@@ -107,6 +107,8 @@ impl DelayEstimator<'_> {
             may_fail: _,
             // It's never longer than `timeout`.
             write_timeout: _,
+            // It only shortens a fault.
+            restart_after: _,
             // How long these take depends on the load, which the planner estimates.
             catch_up: _,
             quota: _,
@@ -124,6 +126,7 @@ impl DelayEstimator<'_> {
             visibility: _,
             limits: _,
             price: _,
+            has_assumed_capacity: _,
             has_faults: _,
         } = namespace;
 
@@ -159,8 +162,11 @@ impl DelayEstimator<'_> {
             self.add_purge(&mut delays, purge);
         }
 
-        let mut request =
-            self.network_time(namespace) + delays.replica_service + delays.cache_service;
+        let network = self.network_time(namespace);
+        let mut request = network
+            + policy.extra_commit_time(network.half())
+            + delays.replica_service
+            + delays.cache_service;
         for (_, fault) in self.case.faults_affecting(index) {
             request = request.max(self.add_fault(&mut delays, fault, namespace));
         }

@@ -274,12 +274,12 @@ impl Case {
     /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.
     pub fn loses_writes(&self) -> bool {
         let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
-        let promotes_backups = self
+        let has_lossy_failover = self
             .namespaces
             .iter()
-            .any(|namespace| namespace.has_faults && namespace.policy.promotes());
+            .any(|namespace| namespace.has_faults && namespace.policy.failover_loses_writes());
 
-        loses_disks || promotes_backups
+        loses_disks || has_lossy_failover
     }
 
     /// Whether a namespace is put to a test in which it could lose acknowledged writes: by lost

@@ -68,6 +68,10 @@ pub struct Namespace {
     pub timeout: Option<Duration>,
     /// Timeout of a write to the replicas, if there is one; not longer than `timeout`.
     pub write_timeout: Option<Duration>,
+    /// The time until a failed replica restarts on another machine with all its data, if it does.
+    pub restart_after: Option<Duration>,
+    /// Whether its replicas' concurrency is only a preset's assumption.
+    pub has_assumed_capacity: bool,
     /// Published limits of its system, if known.
     pub limits: Option<SystemLimits>,
     /// Its prices, if the cost is calculated.
@@ -308,6 +312,10 @@ pub struct SystemLimits {
     pub value: Option<Bytes>,
     /// Maximum number of keys; default unlimited.
     pub keys: Option<u64>,
+    /// Minimum number of locations with replicas; default 1.
+    pub min_regions: Option<usize>,
+    /// Maximum number of locations with replicas; default unlimited.
+    pub max_regions: Option<usize>,
     /// Maximum rate of writes, updates and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
     /// Minimum TTL of edge caches, and in the `ttl` column of traces; default none.

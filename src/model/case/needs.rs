@@ -278,9 +278,12 @@ impl Needs {
             populations: _,
             // Observers change nothing.
             visibility: _,
+            // It only shortens faults, which declare their own needs.
+            restart_after: _,
             // They are not simulated.
             name: _,
             limits: _,
+            has_assumed_capacity: _,
             price: _,
             list_ttl: _,
             cooldown: _,

@@ -77,6 +77,10 @@ pub(crate) struct RequestsSpec {
     /// Size of a billed unit: a request with a larger value is billed as several. Only for
     /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
     pub(crate) unit: Option<Bytes>,
+    /// Whether a strongly consistent read costs twice as much, as in DynamoDB; default false. Only
+    /// for `origin_requests`.
+    #[serde(default)]
+    pub(crate) double_if_strong: bool,
 }
 
 /// Price of stored or transferred bytes per month. A gigabyte is 10^9 bytes.
@@ -115,6 +119,7 @@ impl From<RequestsSpec> for RequestPrice {
                 dollars_per_unit: spec.each_million.0,
             },
             each_region: spec.each_region,
+            double_if_strong: spec.double_if_strong,
             unit: spec.unit.map(|unit| unit.as_u64().max(1)),
         })
     }
@@ -130,6 +135,7 @@ impl From<VolumeSpec> for VolumePrice {
             },
             each_region: spec.each_region,
             unit: None,
+            double_if_strong: false,
         })
     }
 }
@@ -157,6 +163,7 @@ impl From<Money> for ItemPrice {
             },
             each_region: false,
             unit: None,
+            double_if_strong: false,
         }
     }
 }

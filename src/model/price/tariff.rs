@@ -24,6 +24,8 @@ pub struct ItemPrice {
     /// The size of a billed unit in bytes, at least 1: a request with a larger value is billed as
     /// several. `None` if the size does not matter.
     pub unit: Option<u64>,
+    /// Whether a strongly consistent read takes twice as many units.
+    pub double_if_strong: bool,
 }
 
 impl Price {
@@ -46,6 +48,21 @@ impl Price {
         match self.price_of(item).and_then(|price| price.unit) {
             Some(unit) => bytes.saturating_sub(1) / unit,
             None => 0,
+        }
+    }
+
+    /// Returns the number of units billed for reading `bytes` from the replicas, at least 1.
+    pub fn read_units(&self, bytes: u64, is_strong: bool) -> u64 {
+        let item = CostItem::OriginRequests;
+        let units = 1 + self.further_units(item, bytes);
+        let is_doubled = is_strong
+            && self
+                .price_of(item)
+                .is_some_and(|price| price.double_if_strong);
+        if is_doubled {
+            units.saturating_mul(2)
+        } else {
+            units
         }
     }
 

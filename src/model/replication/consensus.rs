@@ -38,6 +38,10 @@ pub struct ConsensusSpec {
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
+    /// Write concern: how many voters must have a write before it's acknowledged; default
+    /// `"majority"`. With fewer, as with `w: 1` in MongoDB, an election can lose acknowledged
+    /// writes. That requires `uncommitted_reads`.
+    pub(crate) w: Option<WriteConcern>,
     /// Locations of replicas that vote, store the log and acknowledge writes, but serve no reads
     /// and never lead, as in Spanner.
     #[serde(default)]
@@ -54,6 +58,9 @@ pub struct ConsensusSpec {
     /// hearing from the leader.
     #[serde(default = "defaults::seconds::<1>")]
     pub(crate) election_timeout: Duration,
+    /// Failback delay: the initial leader's location takes the lead back once it has been healthy
+    /// for this long; default never. The handoff briefly delays requests, but fails none.
+    pub(crate) failback: Option<Duration>,
     /// Leader lease: how long the leader may answer reads alone after its last contact with a
     /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
     /// at once. Relevant only if faults isolate the leader.
@@ -62,8 +69,8 @@ pub struct ConsensusSpec {
     /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
     pub(crate) commit_notice: Duration,
-    /// Time a write waits after its majority acknowledgment, like commit wait in Spanner;
-    /// default 0s.
+    /// Minimum time from a write's arrival at the leader to its commit, as in Spanner and
+    /// CockroachDB's GLOBAL tables; default 0s. Replication runs during the wait.
     #[serde(default)]
     pub(crate) commit_wait: Duration,
     /// Replication lag: delay before a follower receives a write or the notice of its commit, in
@@ -85,6 +92,24 @@ pub struct ConsensusSpec {
     pub bounds: Option<Bounds>,
 }
 
+/// How many voters acknowledge a write.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "expected a number or \"majority\"")]
+#[schemars(inline)]
+pub(crate) enum WriteConcern {
+    /// This many, including the leader.
+    Count(u16),
+    /// More than half.
+    Named(Majority),
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(inline)]
+pub(crate) enum Majority {
+    Majority,
+}
+
 /// How reads are served.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
@@ -104,6 +129,9 @@ pub enum ConsensusRead {
     Follower,
     /// By the nearest replica, from its applied state. Reads can be stale.
     Local,
+    /// Like `local`, but by the leader only if no follower is available, as with
+    /// `secondaryPreferred` in MongoDB.
+    Secondary,
     /// By the nearest replica, from the state committed this long ago: reads at a closed timestamp.
     /// A replica that lacks the log up to that time waits for it.
     Past(Duration),
@@ -133,7 +161,10 @@ impl ConsensusSpec {
     }
 
     fn check_uncommitted_reads(&self) -> Result<(), ConfigError> {
-        let answers_alone = matches!(self.reads, ConsensusRead::Local | ConsensusRead::Lease);
+        let answers_alone = matches!(
+            self.reads,
+            ConsensusRead::Local | ConsensusRead::Secondary | ConsensusRead::Lease
+        );
         if self.uncommitted_reads && !answers_alone {
             let problem = "`uncommitted_reads` needs `reads = \"local\"` or `reads = \"lease\"`";
             return Err(ConfigError::new("uncommitted_reads", problem));
@@ -147,7 +178,7 @@ impl ConsensusSpec {
             return Ok(());
         };
 
-        if self.reads != ConsensusRead::Local {
+        if !matches!(self.reads, ConsensusRead::Local | ConsensusRead::Secondary) {
             let problem = "`bounds` needs `reads = \"local\"`";
             return Err(ConfigError::new("bounds", problem));
         }
@@ -165,7 +196,10 @@ impl ConsensusRead {
     fn is_at_leader(self) -> bool {
         match self {
             ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => true,
-            ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_) => false,
+            ConsensusRead::Follower
+            | ConsensusRead::Local
+            | ConsensusRead::Secondary
+            | ConsensusRead::Past(_) => false,
         }
     }
 
@@ -313,11 +347,39 @@ impl Consensus {
             replay_lag: spec.replay_lag.as_ref(),
             per_replica: &spec.per_replica,
         };
-        Ok(Consensus {
+        let policy = Consensus {
             roles,
             lags: ReplicaLags::new(lags, placement, find_location)?,
             spec: Box::new(spec.clone()),
-        })
+        };
+        policy.check_write_concern()?;
+        Ok(policy)
+    }
+
+    fn check_write_concern(&self) -> Result<(), ConfigError> {
+        let election = self.election();
+        let voters = self.roles.voters.count();
+        if !(1..=voters).contains(&election.write_quorum()) {
+            let problem = format!("`w` must be from 1 to {voters}, the number of voters with data");
+            return Err(ConfigError::new("w", problem));
+        }
+        if election.can_lose_writes() && !self.spec.uncommitted_reads {
+            let problem =
+                "a `w` below a majority requires `uncommitted_reads = true`, as in MongoDB";
+            return Err(ConfigError::new("w", problem));
+        }
+        Ok(())
+    }
+
+    pub(super) fn commit_wait(&self) -> Duration {
+        self.spec.commit_wait
+    }
+
+    /// Returns true if a follower that lacks a write stops serving before that write commits. This
+    /// is how CockroachDB's GLOBAL tables make local reads consistent.
+    fn commit_wait_covers_lag(&self) -> bool {
+        let max_lag = self.spec.bounds.and_then(|bounds| bounds.age);
+        self.spec.uncommitted_reads && max_lag.is_some_and(|lag| lag <= self.spec.commit_wait)
     }
 
     /// The current leader, which an election may have changed.
@@ -341,24 +403,22 @@ impl Consensus {
     }
 
     fn majority(&self) -> u16 {
-        self.election().write_quorum()
+        self.election().majority_with_data()
     }
 
-    fn has_data(&self, replica: ReplicaIx) -> bool {
-        !self
-            .roles
-            .witnesses
-            .union(self.roles.arbiters)
-            .contains(replica)
-    }
-
-    /// The nearest replica that serves reads, and all that are as near, whatever their role.
+    /// Returns the replicas that may serve a location's reads. There's always at least one.
     #[inline]
-    fn nearest_with_data<'p>(&self, from: LocationIx, placement: &'p Placement) -> &'p [ReplicaIx] {
-        placement.nearest[from]
-            .chunk_by(|&a, &b| placement.rank(from, a) == placement.rank(from, b))
-            .find(|group| group.iter().any(|&replica| self.has_data(replica)))
-            .expect("the initial leader is not a witness")
+    fn readable(&self, from: LocationIx, placement: &Placement) -> ReplicaSet {
+        let mut readable =
+            ReplicaSet::FULL.difference(self.roles.witnesses.union(self.roles.arbiters));
+        if self.spec.reads == ConsensusRead::Secondary {
+            let leader = self.leader(placement);
+            let mut available = placement.available(from).iter();
+            if available.any(|&replica| replica != leader && readable.contains(replica)) {
+                readable.remove(leader);
+            }
+        }
+        readable
     }
 
     fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
@@ -396,14 +456,15 @@ impl Consensus {
     /// Counts one more voter that has the write in its log.
     fn count_acknowledgment(&self, write: &mut Exchange, context: &mut PolicyContext) {
         write.responses += 1;
-        if write.responses != self.majority() {
+        if write.responses != self.election().write_quorum() {
             return;
         }
 
-        if self.spec.commit_wait == Duration::ZERO {
+        let earliest = write.begun + self.spec.commit_wait;
+        if context.now >= earliest {
             self.commit(write, context);
         } else {
-            context.start_timer(Timer::WaitOver, self.spec.commit_wait);
+            context.start_timer(Timer::WaitOver, earliest.since(context.now));
         }
     }
 
@@ -487,7 +548,7 @@ impl Consensus {
         let leader = self.leader(context.placement);
 
         match self.spec.reads {
-            ConsensusRead::Lease | ConsensusRead::Local => {
+            ConsensusRead::Lease | ConsensusRead::Local | ConsensusRead::Secondary => {
                 let bounds = self.spec.bounds.expect("reads without bounds are local");
                 bounds.answer_read(replica, leader, read, context);
             }
@@ -586,6 +647,11 @@ impl Consensus {
             arbiters: self.roles.arbiters,
             electable: self.roles.voters.difference(self.roles.witnesses),
             lease,
+            failback: self.spec.failback,
+            write_concern: match self.spec.w {
+                Some(WriteConcern::Count(count)) => Some(count),
+                Some(WriteConcern::Named(Majority::Majority)) | None => None,
+            },
         }
     }
 }
@@ -594,10 +660,12 @@ impl Protocol for Consensus {
     fn traits(&self) -> Traits {
         let reads = match self.spec.reads {
             // The simulation holds back reads at a leader whose lease has expired.
-            ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
-                Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
-                None => ReadPlan::Local,
-            },
+            ConsensusRead::Lease | ConsensusRead::Local | ConsensusRead::Secondary => {
+                match self.spec.bounds {
+                    Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
+                    None => ReadPlan::Local,
+                }
+            }
             ConsensusRead::ReadIndex => ReadPlan::Steps(ReadSteps::ConfirmLeader),
             ConsensusRead::Log => ReadPlan::Steps(ReadSteps::AppendToLog),
             ConsensusRead::Follower => ReadPlan::Steps(ReadSteps::SyncWithLeader),
@@ -616,7 +684,7 @@ impl Protocol for Consensus {
             propagation: Propagation::Followers(Propagator::in_log_order(self.lags.clone())),
             recovery: Recovery::CatchUp,
             reads,
-            reads_are_fresh: self.spec.reads.is_at_leader(),
+            reads_are_fresh: self.spec.reads.is_at_leader() || self.commit_wait_covers_lag(),
         }
     }
 
@@ -629,16 +697,20 @@ impl Protocol for Consensus {
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
         let needs_leader = kind == ExchangeKind::Write || self.spec.reads.is_at_leader();
-        let readable = if needs_leader {
+        let readable = self.readable(from, placement);
+        let nearest = if needs_leader {
             &[]
         } else {
-            self.nearest_with_data(from, placement)
+            placement.nearest[from]
+                .chunk_by(|&a, &b| placement.rank(from, a) == placement.rank(from, b))
+                .find(|group| group.iter().any(|&replica| readable.contains(replica)))
+                .expect("the initial leader is not a witness")
         };
 
-        let replicas = readable
+        let replicas = nearest
             .iter()
             .copied()
-            .filter(|&replica| self.has_data(replica));
+            .filter(move |&replica| readable.contains(replica));
         replicas
             .chain(needs_leader.then(|| self.leader(placement)))
             .map(|replica| Destination::replica(replica, placement))

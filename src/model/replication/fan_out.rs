@@ -3,10 +3,11 @@
 use std::ops::Range;
 
 use rand::RngExt;
+use rand_distr::Exp1;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{Duration, NextPeriod, ReplicaIx, RngStream, Time};
+use edgelag_base::{Duration, LocationIx, NextPeriod, ReplicaIx, RngStream, Time};
 
 use super::config::{ConfigError, FindLocation};
 use super::context::PolicyContext;
@@ -14,6 +15,7 @@ use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
 use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLags};
 use super::placement::Placement;
+use crate::workload::ArrivalProcess;
 
 /// How writes reach the followers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
@@ -37,6 +39,8 @@ pub enum FanOut {
 pub(super) struct Propagator {
     fan_out: FanOut,
     pub(super) lags: ReplicaLags,
+    /// For each follower, the writes that trigger a pull. Empty without `pull_on_write`.
+    pull_triggers: Vec<Vec<ArrivalProcess>>,
 }
 
 impl Propagator {
@@ -71,7 +75,66 @@ impl Propagator {
         }
 
         let lags = ReplicaLags::new(lags, placement, find_location)?;
-        Ok(Propagator { fan_out, lags })
+        Ok(Propagator {
+            fan_out,
+            lags,
+            pull_triggers: Vec::new(),
+        })
+    }
+
+    /// Makes each follower also pull whenever one of its own clients writes.
+    pub(super) fn pull_on_write(
+        &mut self,
+        placement: &Placement,
+        writes_at: &dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
+    ) -> Result<(), ConfigError> {
+        if self.poll_timer().is_none() {
+            return Err(ConfigError::new(
+                "pull_on_write",
+                "`pull_on_write` requires `fan_out.pull`",
+            ));
+        }
+
+        self.pull_triggers = vec![Vec::new(); placement.at.len()];
+        for location in (0..placement.nearest.len()).map(LocationIx::from_position) {
+            let followers = placement.equally_near(location);
+            for &follower in followers {
+                let fraction = 1.0 / followers.len() as f64;
+                self.pull_triggers[follower].extend(
+                    writes_at(location)
+                        .iter()
+                        .map(|writes| writes.scaled_by(fraction)),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the time until a write by one of the follower's clients makes it pull `write`.
+    ///
+    /// Later writes are drawn as a Poisson process instead of being observed. That keeps keys
+    /// independent, so a sample of the keys has the same staleness as all of them.
+    fn time_to_triggered_pull(
+        &self,
+        follower: ReplicaIx,
+        write: &Exchange,
+        placement: &Placement,
+    ) -> Option<Duration> {
+        let triggers = self.pull_triggers.get(follower.index())?;
+        if placement.nearest_to(write.requester().location, write.rng_stream) == follower {
+            return Some(Duration::ZERO);
+        }
+
+        let stream = write
+            .rng_stream
+            .named("triggered pull")
+            .substream(u64::from(follower.0));
+        let rate: f64 = triggers
+            .iter()
+            .map(|writes| writes.rate_at(write.begun))
+            .sum();
+        let gaps: f64 = stream.rng().sample(Exp1);
+        (rate > 0.0).then(|| Duration::from_nanos_f64(1e9 * gaps / rate))
     }
 
     /// Followers receive writes straight from the source, in log order.
@@ -79,6 +142,7 @@ impl Propagator {
         Propagator {
             fan_out: FanOut::Log,
             lags,
+            pull_triggers: Vec::new(),
         }
     }
 
@@ -152,7 +216,12 @@ impl Propagator {
                 for follower in followers {
                     let poll = PollTimer { every }.next(follower, context.rng_stream, context.now);
                     let batch = Delivery::Batched((poll.number + 1) as u32);
-                    send_write(follower, poll.begins_in, batch, context);
+                    match self.time_to_triggered_pull(follower, write, placement) {
+                        Some(delay) if delay < poll.begins_in => {
+                            send_write(follower, delay, Delivery::Independent, context);
+                        }
+                        _ => send_write(follower, poll.begins_in, batch, context),
+                    }
                 }
             }
             FanOut::Tree(width) => {

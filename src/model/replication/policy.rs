@@ -1,10 +1,11 @@
 //! The list of all replication policies, and the dispatch to them.
 
+use crate::workload::ArrivalProcess;
 use schemars::{JsonSchema, Schema, json_schema};
 use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Deserializer};
 
-use edgelag_base::{KeyId, LocationIx, ReplicaIx};
+use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
 
 use super::config::ConfigError;
 use super::consensus::{Consensus, ConsensusSpec};
@@ -92,6 +93,8 @@ pub struct PolicyNames<'a> {
     pub policies: &'a CustomPolicies,
     /// Finds out where the keys of the namespace are created.
     pub key_origins: &'a dyn Fn() -> KeyOrigins,
+    /// Returns the writes that a location's clients send to the namespace.
+    pub writes_at: &'a dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
 }
 
 impl ReplicationSpec {
@@ -114,7 +117,8 @@ impl ReplicationSpec {
                 Quorum::new(spec, placement, names.location).map(PolicyKind::Quorum)
             }
             Self::PrimaryBackup(spec) => {
-                PrimaryBackup::new(spec, placement, names.location).map(PolicyKind::PrimaryBackup)
+                PrimaryBackup::new(spec, placement, names.location, names.writes_at)
+                    .map(PolicyKind::PrimaryBackup)
             }
             Self::MultiPrimary(spec) => {
                 MultiPrimary::new(spec, placement, names.location).map(PolicyKind::MultiPrimary)
@@ -275,6 +279,26 @@ impl Policy {
             (ExchangeKind::Read, ReadPlan::Steps(_)) | (ExchangeKind::Write, _) => {
                 dispatch!(&self.kind, protocol => protocol.receive(at, message, exchange, context));
             }
+        }
+    }
+
+    /// Returns true if clients contact the replicas themselves, even in a location that has one.
+    pub fn clients_coordinate(&self) -> bool {
+        matches!(self.kind, PolicyKind::Stores(_))
+    }
+
+    /// Returns how much longer a commit can take than one `round_trip` to the replicas.
+    pub(crate) fn extra_commit_time(&self, round_trip: Duration) -> Duration {
+        match &self.kind {
+            PolicyKind::Consensus(policy) => policy.commit_wait(),
+            PolicyKind::PrimaryBackup(policy) if policy.confirms_writes() => round_trip,
+            PolicyKind::PrimaryBackup(_)
+            | PolicyKind::Quorum(_)
+            | PolicyKind::MultiPrimary(_)
+            | PolicyKind::Gossip(_)
+            | PolicyKind::Single(_)
+            | PolicyKind::Stores(_)
+            | PolicyKind::Custom(_) => Duration::ZERO,
         }
     }
 

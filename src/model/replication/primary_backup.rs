@@ -24,6 +24,7 @@ use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
+use crate::workload::ArrivalProcess;
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
 const ACK_TIMEOUT: Duration = Duration::from_nanos(1_000_000_000);
@@ -43,6 +44,10 @@ pub struct PrimaryBackupSpec {
     /// How writes reach the backups; default `per-key`.
     #[serde(default)]
     pub fan_out: FanOut,
+    /// Whether a backup also pulls whenever one of its own clients writes, like an embedded replica
+    /// in Turso; default false. Requires `fan_out.pull`.
+    #[serde(default)]
+    pub(crate) pull_on_write: bool,
     /// Replication lag: delay before a backup receives a write, in addition to the network delay;
     /// default none. The distribution is independent of the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
@@ -55,15 +60,14 @@ pub struct PrimaryBackupSpec {
     /// When a backup acknowledges a write; default `received`.
     #[serde(default)]
     pub acknowledge: Acknowledge,
-    /// Lead time: the primary sets the commit time of a write this far in the future, as in
-    /// CockroachDB's GLOBAL tables; default 0s. The write commits when that time has come and its
-    /// backups have acknowledged it.
-    #[serde(default)]
-    pub(crate) lead_time: Duration,
     /// Failover delay: once the primary has been down or isolated for this long, the nearest backup
     /// on the other side takes over; default never. Writes that the new primary lacks are lost. An
     /// isolated old primary keeps accepting writes, and discards them when it rejoins.
     pub(crate) promote_after: Option<Duration>,
+    /// Whether only nodes in the primary's own location can be promoted, as in managed services
+    /// that leave a regional failover to the operator; default false.
+    #[serde(default)]
+    pub(crate) promote_locally: bool,
     /// Fencing: a primary that has been isolated for this long rejects writes, like
     /// `min-replicas-max-lag` in Redis or `ttl` in Patroni; default never.
     pub(crate) fence_after: Option<Duration>,
@@ -118,7 +122,7 @@ pub enum BackupMode {
     Dynamic(u16),
 }
 
-/// When a backup acknowledges a write. This matters only with a `replay_lag`.
+/// When a backup acknowledges a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Acknowledge {
@@ -128,6 +132,9 @@ pub enum Acknowledge {
     Received,
     /// When it has applied the write, as with `synchronous_commit = remote_apply` in PostgreSQL.
     Applied,
+    /// When it has applied the write, and a second round trip has confirmed the commit, as with
+    /// strong consistency in Cosmos DB.
+    Confirmed,
 }
 
 impl PrimaryBackupSpec {
@@ -153,7 +160,7 @@ impl PrimaryBackupSpec {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<Propagator, ConfigError> {
-        if self.acknowledge == Acknowledge::Applied && self.mode == BackupMode::Asynchronous {
+        if self.acknowledge != Acknowledge::Received && self.mode == BackupMode::Asynchronous {
             let problem = "`acknowledge` has no effect, because asynchronous writes wait for no \
                            backup; set `mode`, or remove `acknowledge`";
             return Err(ConfigError::new("acknowledge", problem));
@@ -238,7 +245,7 @@ pub struct PrimaryBackup {
     read_from: ReadFrom,
     acknowledge: Acknowledge,
     propagator: Propagator,
-    lead_time: Duration,
+    promotable: ReplicaSet,
     promote_after: Option<Duration>,
     fence_after: Option<Duration>,
     wipes_backups: bool,
@@ -250,10 +257,14 @@ impl PrimaryBackup {
         spec: &PrimaryBackupSpec,
         placement: &Placement,
         find_location: FindLocation,
+        writes_at: &dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
     ) -> Result<PrimaryBackup, ConfigError> {
         let initial_primary = spec.resolve_primary(placement, find_location)?;
         let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
-        let propagator = spec.propagator(placement, find_location)?;
+        let mut propagator = spec.propagator(placement, find_location)?;
+        if spec.pull_on_write {
+            propagator.pull_on_write(placement, writes_at)?;
+        }
 
         spec.check_failover(placement.count())?;
 
@@ -273,7 +284,13 @@ impl PrimaryBackup {
             read_from: spec.read_from,
             acknowledge: spec.acknowledge,
             propagator,
-            lead_time: spec.lead_time,
+            promotable: if spec.promote_locally {
+                placement
+                    .replicas_at(placement.location_of(initial_primary))
+                    .collect()
+            } else {
+                ReplicaSet::FULL
+            },
             promote_after: spec.promote_after,
             fence_after: spec.fence_after,
             wipes_backups: spec.wipes_backups,
@@ -301,13 +318,49 @@ impl PrimaryBackup {
         available.count() as u16
     }
 
+    /// Counts the backups that may still serve reads. An unreachable one does until its staleness
+    /// bound runs out, which works like a read lease.
+    fn count_serving_backups(&self, write: &Exchange, context: &PolicyContext) -> u16 {
+        let lease = self
+            .bounds
+            .and_then(|bounds| bounds.age)
+            .unwrap_or_default();
+        let serving = Self::backups(write, context.placement).filter(|&backup| {
+            context.placement.down_since(write.coordinator, backup) > context.now.earlier_by(lease)
+        });
+        serving.count() as u16
+    }
+
+    /// Returns true if so many of a backup's peers have lost the primary that no `dynamic` write can
+    /// commit. The backup then can't fall behind, and keeps serving reads.
+    fn knows_writes_are_blocked(
+        &self,
+        backup: ReplicaIx,
+        primary: ReplicaIx,
+        placement: &Placement,
+    ) -> bool {
+        let NeededBackups::AllUp { at_least } = self.needed_backups else {
+            return false;
+        };
+
+        let here = placement.at[backup];
+        let without_primary = placement.replicas_except(primary).filter(|&peer| {
+            !placement.is_known_down(here, peer)
+                && placement.is_known_down(placement.at[peer], primary)
+        });
+        !placement.is_known_down(here, backup)
+            && without_primary.count() > usize::from(self.backup_count - at_least)
+    }
+
     fn read(&self, read: &Exchange, context: &mut PolicyContext) {
         let replica = read.serving_replica();
 
         if let Some(bounds) = self.bounds {
             // A primary does not doubt itself, even if it has been replaced without its knowledge.
             let primary = self.primary_for(read.coordinator, context.placement);
-            if replica != primary {
+            if replica != primary
+                && !self.knows_writes_are_blocked(replica, primary, context.placement)
+            {
                 bounds.answer_read(replica, primary, read, context);
                 return;
             }
@@ -330,9 +383,6 @@ impl PrimaryBackup {
             // An asynchronous write needs no acknowledgment, and can commit at once.
             NeededBackups::Exactly(_) => self.try_commit(write, context),
             NeededBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
-        }
-        if self.lead_time > Duration::ZERO {
-            context.start_timer(Timer::WaitOver, self.lead_time);
         }
 
         self.propagator.send(primary, write, context);
@@ -357,12 +407,12 @@ impl PrimaryBackup {
     /// Lets a backup apply a write after its replay lag.
     fn apply_replayed(&self, backup: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
         context.apply(backup, write);
-        if self.acknowledge == Acknowledge::Applied {
+        if self.acknowledge != Acknowledge::Received {
             send_acknowledgment(backup, context);
         }
     }
 
-    /// Commits a write if it has enough acknowledgments and its commit time has come.
+    /// Commits a write if it has enough acknowledgments.
     fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
         let needed = match self.needed_backups {
             NeededBackups::Exactly(count) => count,
@@ -371,12 +421,11 @@ impl PrimaryBackup {
                 at_least
             }
             NeededBackups::AllUp { at_least } => {
-                at_least.max(Self::count_available_backups(write, context.placement))
+                at_least.max(self.count_serving_backups(write, context))
             }
         };
 
-        let commit_time = write.begun + self.lead_time;
-        if context.now >= commit_time && write.responses >= needed {
+        if write.responses >= needed {
             context.commit_once(write);
         }
     }
@@ -391,6 +440,10 @@ impl PrimaryBackup {
             && Self::count_available_backups(exchange, placement) < at_least
     }
 
+    pub(super) fn confirms_writes(&self) -> bool {
+        self.acknowledge == Acknowledge::Confirmed
+    }
+
     fn lags(&self) -> &ReplicaLags {
         &self.propagator.lags
     }
@@ -401,7 +454,7 @@ impl PrimaryBackup {
         self.propagator.is_direct()
             && self.bounds.is_none()
             && matches!(self.needed_backups, NeededBackups::Exactly(_))
-            && self.lead_time == Duration::ZERO
+            && !self.confirms_writes()
     }
 
     pub(super) fn compute_isolated_write(
@@ -423,7 +476,9 @@ impl PrimaryBackup {
                     write.store(backup, received);
                     write.apply_later(backup, replay_lag);
                 }
-                Acknowledge::Applied => write.store(backup, received.delayed_by(replay_lag)),
+                Acknowledge::Applied | Acknowledge::Confirmed => {
+                    write.store(backup, received.delayed_by(replay_lag));
+                }
             }
         }
 
@@ -439,8 +494,10 @@ impl Protocol for PrimaryBackup {
             timeout,
             voters: ReplicaSet::EMPTY,
             arbiters: ReplicaSet::EMPTY,
-            electable: ReplicaSet::FULL,
+            electable: self.promotable,
             lease: None,
+            failback: None,
+            write_concern: None,
         });
         let reads = match self.bounds {
             Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
@@ -513,14 +570,25 @@ impl Protocol for PrimaryBackup {
             (Participant::Replica(backup), Message::Timer(_)) => {
                 self.apply_replayed(backup, exchange, context);
             }
+            (Participant::Replica(_), Message::ConfirmLeader) => {
+                context.send(at, Participant::Coordinator, Message::LeaderConfirmed);
+            }
             // The only other message to a backup is `Message::Store`.
             (Participant::Replica(backup), _) => self.receive_write(backup, exchange, context),
             (Participant::Coordinator, Message::Stored { by }) => {
                 // A backup receives a write twice if a fault reshapes the tree while it's in transit.
                 if !exchange.responded.contains(by) {
                     exchange.responded.insert(by);
-                    exchange.responses += 1;
+                    if self.confirms_writes() {
+                        context.send_to(by, Message::ConfirmLeader);
+                    } else {
+                        exchange.responses += 1;
+                    }
                 }
+                self.try_commit(exchange, context);
+            }
+            (Participant::Coordinator, Message::LeaderConfirmed) => {
+                exchange.responses += 1;
                 self.try_commit(exchange, context);
             }
             // The only other message to the coordinator is `Message::Timer`.

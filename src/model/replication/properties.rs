@@ -75,7 +75,7 @@ impl Policy {
     #[inline]
     pub fn orders_writes(&self) -> bool {
         match &self.traits.writer {
-            Writer::Leader(_) | Writer::Owner { .. } => true,
+            Writer::Leader(_) | Writer::Owner => true,
             Writer::AnyReplica { .. } | Writer::Coordinator { .. } => false,
         }
     }
@@ -85,7 +85,7 @@ impl Policy {
     pub fn merges(&self) -> bool {
         match &self.traits.writer {
             Writer::AnyReplica { merges } | Writer::Coordinator { merges } => *merges,
-            Writer::Leader(_) | Writer::Owner { .. } => false,
+            Writer::Leader(_) | Writer::Owner => false,
         }
     }
 
@@ -94,7 +94,7 @@ impl Policy {
     pub fn coordinator_stores(&self) -> bool {
         match &self.traits.writer {
             Writer::Coordinator { .. } => false,
-            Writer::Leader(_) | Writer::Owner { .. } | Writer::AnyReplica { .. } => true,
+            Writer::Leader(_) | Writer::Owner | Writer::AnyReplica { .. } => true,
         }
     }
 
@@ -115,20 +115,26 @@ impl Policy {
         self.coordinator_stores()
     }
 
-    /// Whether writes are also stored outside the replicas, so a lost disk is only an outage.
-    #[inline]
-    pub fn survives_lost_disks(&self) -> bool {
-        match &self.traits.writer {
-            Writer::Owner { is_durable } => *is_durable,
-            Writer::Leader(_) | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => false,
-        }
+    /// Returns true if a failover can lose acknowledged writes.
+    pub fn failover_loses_writes(&self) -> bool {
+        self.election().is_some_and(Election::can_lose_writes)
+    }
+
+    /// Returns true if each read exchanges messages with the leader, and fails if it changes.
+    pub fn reads_consult_leader(&self) -> bool {
+        matches!(
+            self.traits.reads,
+            ReadPlan::Steps(
+                ReadSteps::ConfirmLeader | ReadSteps::AppendToLog | ReadSteps::SyncWithLeader
+            )
+        )
     }
 
     #[inline]
     fn leadership(&self) -> Option<&Leadership> {
         match &self.traits.writer {
             Writer::Leader(leadership) => Some(leadership),
-            Writer::Owner { .. } | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => None,
+            Writer::Owner | Writer::AnyReplica { .. } | Writer::Coordinator { .. } => None,
         }
     }
 

@@ -27,10 +27,6 @@ pub struct SingleSpec {
     /// replica.
     #[serde(default)]
     pub(crate) per_key: bool,
-    /// Whether writes are backed up before they are acknowledged, as in a Durable Object, so that a
-    /// lost disk loses no data. Include the time for this in `service.write`. Default false.
-    #[serde(default)]
-    pub(crate) durable: bool,
 }
 
 /// The policy of a namespace that has one copy of each key.
@@ -38,7 +34,6 @@ pub struct SingleSpec {
 pub struct Single {
     /// `None` if the namespace has only one replica.
     homes: Option<KeyHomes>,
-    is_durable: bool,
 }
 
 impl Single {
@@ -57,7 +52,6 @@ impl Single {
 
         Ok(Single {
             homes: (count != 1).then(|| KeyHomes::new(&key_origins(), placement)),
-            is_durable: spec.durable,
         })
     }
 
@@ -78,9 +72,7 @@ impl Protocol for Single {
                 .homes
                 .clone()
                 .map_or(Copies::Everywhere, Copies::AtHome),
-            writer: Writer::Owner {
-                is_durable: self.is_durable,
-            },
+            writer: Writer::Owner,
             propagation: Propagation::None,
             recovery: Recovery::Repair {
                 hint_delay: None,

@@ -45,9 +45,8 @@ pub(super) enum Copies {
 pub(super) enum Writer {
     /// One replica orders the writes of all keys.
     Leader(Leadership),
-    /// The only replica that stores the key. If it `is_durable`, writes are also stored outside the
-    /// replicas, so a lost disk is only an outage.
-    Owner { is_durable: bool },
+    /// The only replica that stores the key.
+    Owner,
     /// Whichever replica receives the request.
     AnyReplica { merges: bool },
     /// A coordinator that reaches every replica by message, even one at its own location.
@@ -119,6 +118,10 @@ pub struct Election {
     /// How long a leader without contact to a majority continues to answer reads alone; `None` if
     /// it never does.
     pub lease: Option<Duration>,
+    /// How long the initial leader's location must be healthy to take the lead back, if it does.
+    pub failback: Option<Duration>,
+    /// The number of acknowledgments that commit a write, or `None` for a majority.
+    pub(super) write_concern: Option<u16>,
 }
 
 impl Election {
@@ -129,6 +132,17 @@ impl Election {
 
     /// The number of acknowledgments that commit a write.
     pub fn write_quorum(self) -> u16 {
+        self.write_concern
+            .unwrap_or_else(|| self.majority_with_data())
+    }
+
+    /// Returns true if a new leader can lack writes that its predecessor acknowledged.
+    pub fn can_lose_writes(self) -> bool {
+        self.is_promotion() || self.write_quorum() < self.majority_with_data()
+    }
+
+    /// Returns the size of a majority, capped at the number of voters that store the log.
+    pub(super) fn majority_with_data(self) -> u16 {
         let with_log = self.voters.difference(self.arbiters);
         (self.majority() as u16).min(with_log.count())
     }

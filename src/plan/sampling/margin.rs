@@ -55,7 +55,12 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Duration) -> Duratio
         FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => time_to_catch_up(case, length),
         FaultEffect::StoreErrors { .. } | FaultEffect::ChangeStreams { .. } => Duration::ZERO,
     };
-    of_effect + fault.detection_time
+    let failback = case
+        .namespaces
+        .iter()
+        .filter_map(|namespace| namespace.policy.election()?.failback)
+        .max();
+    of_effect + fault.detection_time + failback.unwrap_or_default()
 }
 
 /// The times in which a write can be caught by the start of a fault: from when it would still be on

@@ -398,6 +398,13 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
         ));
     }
 
+    if let Some(servers) = candidate.assumed_servers() {
+        return Some(format!(
+            "{} are busy, but their capacity is assumed; set your own `concurrency` and `service`",
+            escape(servers)
+        ));
+    }
+
     let queue = candidate.unknown_queue()?;
     Some(format!(
         "a sample can't reproduce {} {}; add --set sample=off",

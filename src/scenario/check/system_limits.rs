@@ -1,5 +1,7 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
+use itertools::Itertools;
+
 use edgelag_base::{Bytes, Duration, NamespaceIx, Rate};
 use edgelag_model::case::{Adjustable, Case, Namespace, Population};
 
@@ -70,6 +72,28 @@ fn describe_excesses(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceed
         && keys as u64 > limit
     {
         report("keys", format!("{keys} keys{scope}; the limit is {limit}"));
+    }
+
+    let placement = &namespace.placement;
+    let regions = placement
+        .replicas()
+        .unique_by(|&replica| placement.location_of(replica))
+        .count();
+    if let Some(minimum) = limits.min_regions
+        && regions < minimum
+    {
+        report(
+            "min_regions",
+            format!("fewer than {minimum} regions{scope}"),
+        );
+    }
+    if let Some(limit) = limits.max_regions
+        && regions > limit
+    {
+        report(
+            "max_regions",
+            format!("{regions} regions{scope}; the limit is {limit}"),
+        );
     }
 
     if let Some(limit) = limits.writes.map(Rate::as_per_second) {

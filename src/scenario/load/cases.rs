@@ -157,7 +157,7 @@ impl ResolvedCases {
             let in_case = |error: Diagnostic| add_case_help(error.into(), &point.label);
             let mut document = draft
                 .at_point(&point)
-                .map_err(|error| draft.document.failure(in_case(error)))?;
+                .map_err(|errors| draft.document.failure(add_case_help(errors, &point.label)))?;
 
             let unknown = Unknown::take(&mut document, &draft.axes)
                 .and_then(|unknown| self.begin_series(unknown, &point.label, &document))

@@ -38,9 +38,13 @@ pub(super) struct Draft<'f> {
 }
 
 impl Draft<'_> {
-    /// The scenario as one TOML text that needs no parent file, system or flag.
+    /// The scenario as one TOML text that needs no other file or flag.
     pub(super) fn to_toml(&self) -> String {
-        self.with_sweep().to_toml()
+        let mut document = self.with_sweep();
+        if varies_replicas(&self.axes) {
+            self.systems.refer_to_presets(&mut document);
+        }
+        document.to_toml()
     }
 
     /// The document, with the axes as its table `sweep`.
@@ -68,10 +72,13 @@ impl Draft<'_> {
     }
 
     /// The document of the case at one point of the sweep.
-    pub(super) fn at_point(&self, point: &SweepPoint) -> Result<Document, Diagnostic> {
+    pub(super) fn at_point(&self, point: &SweepPoint) -> Result<Document, Diagnostics> {
         let mut document = self.document.clone();
         point.patch.apply(document.root_mut())?;
         self.systems.check_policies(&document)?;
+        if varies_replicas(&self.axes) {
+            self.systems.follow_replicas(&mut document)?;
+        }
         Ok(document)
     }
 }
@@ -322,6 +329,7 @@ impl<'s> Layers<'s> {
 
         let mut notes = Vec::new();
         if let Some((origin, locations)) = self.flags.regions {
+            systems.follow_replicas(document)?;
             notes = regions::move_replicas(document, origin, locations)?;
         }
 
@@ -334,6 +342,9 @@ impl<'s> Layers<'s> {
         };
         let variation = apply_flags(&flagged, systems, document)?;
         let axes = &variation.axes;
+        if self.flags.regions.is_none() && !varies_replicas(axes) {
+            systems.follow_replicas(document)?;
+        }
         if let Some(thresholds) = &self.flags.thresholds {
             add_thresholds(thresholds, document)?;
         }
@@ -344,9 +355,7 @@ impl<'s> Layers<'s> {
             if is_compared {
                 check_may_differ(key)?;
             }
-            if self.flags.regions.is_some()
-                && matches!(&key[..], [_, _, last] if last.key == "replicas")
-            {
+            if self.flags.regions.is_some() && is_replicas_path(key) {
                 let message = format!("`--regions` and the sweep both set `{}`", dotted(key));
                 return Err(Diagnostic::new_with_help(
                     message,
@@ -362,6 +371,16 @@ impl<'s> Layers<'s> {
         }
         Ok((variation, notes))
     }
+}
+
+fn is_replicas_path(path: &[Segment]) -> bool {
+    matches!(path, [_, _, last] if last.key == "replicas")
+}
+
+fn varies_replicas(axes: &[Axis]) -> bool {
+    axes.iter()
+        .flat_map(|axis| &axis.keys)
+        .any(|key| is_replicas_path(key))
 }
 
 /// Appends the thresholds of `--require` that the scenario does not have yet.

@@ -1,8 +1,9 @@
-//! `--regions`: moves the replicas of a system to other locations, with everything that names them.
+//! Moves a system's replicas to other locations, along with every setting that depends on them.
+//! Both `--regions` and a `replicas` key next to a preset come through here.
 //!
-//! The leader moves to the first new location, and the others follow in their order, those of
-//! witnesses last. Each keeps its number of nodes, its roles and its lags. Additional locations get
-//! a copy of the last location that holds data; surplus old locations are dropped.
+//! The leader moves to the first new location, and the others follow in order, witnesses last. Each
+//! keeps its node count, roles, and lags. Extra locations copy the last one that holds data, and
+//! leftover old locations are dropped.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +26,12 @@ const LEADER_KEYS: [&str; 3] = [
 const WITNESSES: &str = "consensus.witnesses";
 const ARBITERS: &str = "consensus.arbiters";
 const LEARNERS: &str = "consensus.learners";
+
+/// The primary-backup settings that are invalid without a backup.
+const BACKUP_KEYS: [&str; 4] = ["mode", "acknowledge", "fence_after", "wipes_backups"];
+
+/// A consensus group needs this many members to survive the loss of one.
+const MIN_CONSENSUS_NODES: u32 = 3;
 
 /// The policies whose only replica is an origin, which has no copies elsewhere.
 const POLICIES_OF_ORIGINS: [&str; 2] = ["single", "stores"];
@@ -66,6 +73,7 @@ pub(super) fn move_replicas(
         document,
         regions: &regions,
         option: list.span,
+        keeps_user_settings: false,
         remarks: IndexMap::new(),
     };
     let mut all_successors = Successors::new();
@@ -84,6 +92,92 @@ pub(super) fn move_replicas(
         }
     }
     Ok(notes)
+}
+
+/// Adapts a preset to the `replicas` that the user set in place of `preset_replicas`.
+///
+/// A plain list names regions, and means the same as `--regions`. Anything else, such as
+/// `{ London = 5 }`, gives the exact nodes.
+pub(super) fn follow_replicas(
+    document: &mut Document,
+    namespace: &str,
+    preset_replicas: &Node,
+) -> Result<(), Diagnostics> {
+    let path = format!("namespace.{namespace}.replicas");
+    let Some(written) = document
+        .get(&path)
+        .filter(|node| node.span != preset_replicas.span)
+        .cloned()
+    else {
+        return Ok(());
+    };
+    let mut requested = layout_at(document, &path);
+    if requested.is_empty() || requested.values().any(|&count| count == 0) {
+        // The resolver reports the error.
+        return Ok(());
+    }
+
+    let mut listed = written
+        .as_array()
+        .and_then(|items| read_regions(items, document).ok());
+    if let Some(index) =
+        own_leader(document, namespace).and_then(|leader| requested.get_index_of(&leader))
+    {
+        requested.move_index(index, 0);
+        if let Some(regions) = &mut listed {
+            regions[..=index].rotate_right(1);
+        }
+    }
+
+    document.set_value(&path, &written.span, preset_replicas.clone())?;
+    let mut mover = Mover {
+        document,
+        regions: listed.as_deref().unwrap_or_default(),
+        option: written.span.clone(),
+        keeps_user_settings: true,
+        remarks: IndexMap::new(),
+    };
+
+    // Unlike a flag that applies to several systems, this key never loses a location.
+    let would_drop_locations = mover.regions.len() > 1 && mover.is_central(namespace);
+    if listed.is_some() && !would_drop_locations {
+        mover.move_namespace(namespace)?;
+        return Ok(());
+    }
+
+    mover.adapt_policy(namespace, &requested)?;
+    document.set_value(&path, &written.span.clone(), written)
+}
+
+/// Returns the location of the leader that the user named, if any.
+fn own_leader(document: &Document, namespace: &str) -> Option<String> {
+    let leader = LEADER_KEYS
+        .iter()
+        .filter_map(|key| document.get(&format!("namespace.{namespace}.replication.{key}")))
+        .find(|node| !document.is_in_preset(&node.span))?
+        .as_str()?;
+    let location = split_node_name(leader).map_or(leader, |(location, _)| location);
+    Some(canonical_name(location, document))
+}
+
+/// Returns the paths of a namespace's settings that come from a preset and depend on its replicas.
+pub(super) fn inherited_layout_paths(document: &Document, namespace: &str) -> Vec<String> {
+    let roles = LEADER_KEYS
+        .into_iter()
+        .chain([WITNESSES, ARBITERS, LEARNERS]);
+    let keys = roles
+        .chain([
+            "quorum.n",
+            "quorum.r",
+            "quorum.w",
+            "primary-backup.per_replica",
+        ])
+        .map(str::to_owned)
+        .chain(BACKUP_KEYS.map(|key| format!("primary-backup.{key}")));
+
+    keys.map(|key| format!("namespace.{namespace}.replication.{key}"))
+        .filter(|path| document.is_in_preset(&document.span_of(path)))
+        .collect()
 }
 
 fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
@@ -151,19 +245,18 @@ struct Mover<'a> {
     regions: &'a [Region],
     /// Where the option is written. All new values come from there.
     option: SourceRange,
+    /// Whether only a preset's settings move, because the user's already refer to the new replicas.
+    keeps_user_settings: bool,
     /// Notes without their subject, each with the namespaces that it is about.
     remarks: IndexMap<String, Vec<String>>,
 }
 
 impl Mover<'_> {
     fn move_namespace(&mut self, namespace: &str) -> Result<Successors, Diagnostics> {
-        let replicas_path = format!("namespace.{namespace}.replicas");
-        let policy_path = format!("namespace.{namespace}.replication");
-        let (groups, mut old): (Layout, Layout) = self
-            .layout_at(&replicas_path)
-            .into_iter()
-            .partition(|(name, _)| is_group(name, self.document));
-        if old.is_empty() {
+        let OldLayout {
+            groups, locations, ..
+        } = self.old_layout(namespace);
+        if locations.is_empty() {
             self.remark(
                 namespace,
                 "cannot be moved: its replicas are not listed by location",
@@ -172,13 +265,7 @@ impl Mover<'_> {
         }
 
         let mut regions = self.regions;
-        let is_origin = POLICIES_OF_ORIGINS.iter().any(|policy| {
-            self.document
-                .get(&format!("{policy_path}.{policy}"))
-                .is_some()
-        });
-        let is_central = old.len() == 1 && (old[0] > 1 || is_origin || !groups.is_empty());
-        if is_central && regions.len() > 1 {
+        if self.is_central(namespace) && regions.len() > 1 {
             regions = &regions[..1];
             let only = &regions[0].name;
             self.remark(
@@ -191,32 +278,164 @@ impl Mover<'_> {
             self.remark(namespace, &format!("also keeps its replicas at `{groups}`"));
         }
 
-        let data_count = self.sort_by_role(&mut old, &policy_path);
-        let mut successors: Successors = old.keys().map(|it| (it.clone(), Vec::new())).collect();
+        let mut new = self.nodes_in(regions, namespace);
+        new.extend(groups);
+        let successors = self.adapt_policy(namespace, &new)?;
+        self.set(
+            &format!("namespace.{namespace}.replicas"),
+            self.layout_value(&new),
+        )?;
+        Ok(successors)
+    }
+
+    fn old_layout(&self, namespace: &str) -> OldLayout {
+        let (groups, mut locations): (Layout, Layout) =
+            layout_at(self.document, &format!("namespace.{namespace}.replicas"))
+                .into_iter()
+                .partition(|(name, _)| is_group(name, self.document));
+        let with_data = self.sort_by_role(
+            &mut locations,
+            &format!("namespace.{namespace}.replication"),
+        );
+        OldLayout {
+            groups,
+            locations,
+            with_data,
+        }
+    }
+
+    fn has_policy(&self, namespace: &str, policy: &str) -> bool {
+        let replication = self
+            .document
+            .get(&format!("namespace.{namespace}.replication"));
+        replication.is_some_and(|node| node.get(policy).is_some() || node.as_str() == Some(policy))
+    }
+
+    /// Returns true if a namespace has one central location by design.
+    fn is_central(&self, namespace: &str) -> bool {
+        let old = self.old_layout(namespace);
+        let is_origin = POLICIES_OF_ORIGINS
+            .iter()
+            .any(|policy| self.has_policy(namespace, policy));
+        let max_regions = self
+            .document
+            .deserialize_at::<usize>(&format!("namespace.{namespace}.limits.max_regions"));
+        old.locations.len() == 1 && (is_origin || !old.groups.is_empty() || max_regions == Ok(1))
+    }
+
+    /// Decides how many nodes each region gets.
+    fn nodes_in(&self, regions: &[Region], namespace: &str) -> Layout {
+        let old = self.old_layout(namespace);
+        let is_consensus = self.has_policy(namespace, "consensus");
+
+        // Three members in one region spread out over three regions, instead of becoming nine.
+        let spreads_out = is_consensus && old.locations.len() == 1;
         let mut new = Layout::new();
-        for (index, span) in regions.iter().enumerate() {
-            let (name, &count) = old
-                .get_index(index)
-                .or_else(|| old.get_index(data_count.saturating_sub(1)))
-                .expect("there is an old location");
-            let moved_to = successors.entry(name.clone()).or_default();
-            moved_to.push(span.name.clone());
-            new.insert(span.name.clone(), count);
+        for (index, region) in regions.iter().enumerate() {
+            let (_, count) = old.predecessor(index);
+            new.insert(region.name.clone(), if spreads_out { 1 } else { count });
         }
 
-        self.move_roles(&policy_path, &successors)?;
+        if is_consensus {
+            let old_count = replica_count(&old.locations);
+            let min_count = if spreads_out {
+                old_count
+            } else {
+                old_count.min(MIN_CONSENSUS_NODES)
+            };
+            let missing = min_count.saturating_sub(replica_count(&new));
+            let region_count = regions.len() as u32;
+            for (index, count) in (0..).zip(new.values_mut()) {
+                *count += missing / region_count + u32::from(index < missing % region_count);
+            }
+        }
+        new
+    }
+
+    /// Updates the replication settings for the `new` layout. Leaves `replicas` itself unchanged.
+    fn adapt_policy(&mut self, namespace: &str, new: &Layout) -> Result<Successors, Diagnostics> {
+        let old = self.old_layout(namespace);
+        let (groups, new): (Layout, Layout) = new
+            .clone()
+            .into_iter()
+            .partition(|(name, _)| is_group(name, self.document));
+
+        let mut successors: Successors = old
+            .locations
+            .keys()
+            .map(|name| (name.clone(), Vec::new()))
+            .collect();
+        for (index, name) in new.keys().enumerate() {
+            let (predecessor, _) = old.predecessor(index);
+            successors
+                .entry(predecessor.to_owned())
+                .or_default()
+                .push(name.clone());
+        }
+
+        let policy_path = format!("namespace.{namespace}.replication");
+        self.move_roles(&policy_path, &successors, &new)?;
         self.move_lags(&policy_path, &successors)?;
         if groups.is_empty() {
             let counts = ReplicaCounts {
-                old: replica_count(&old),
+                old: replica_count(&old.locations),
                 new: replica_count(&new),
             };
             self.adapt_quorum(&format!("{policy_path}.quorum"), &successors, counts)?;
+            self.adapt_backups(&format!("{policy_path}.primary-backup"), counts, new[0])?;
+        }
+        Ok(successors)
+    }
+
+    /// Returns true if there's a setting at `path` that should follow the replicas.
+    fn may_change(&self, path: &str) -> bool {
+        self.document
+            .get(path)
+            .is_some_and(|node| !self.keeps_user_settings || self.document.is_in_preset(&node.span))
+    }
+
+    /// Keeps writes from waiting for more backups than there are.
+    fn adapt_backups(
+        &mut self,
+        path: &str,
+        mut replicas: ReplicaCounts,
+        nodes_with_primary: u32,
+    ) -> Result<(), Diagnostics> {
+        // A service that fails over within its region doesn't wait for other regions either.
+        if self
+            .document
+            .deserialize_at(&format!("{path}.promote_locally"))
+            == Ok(true)
+            && self.may_change(&format!("{path}.mode.semi-synchronous"))
+        {
+            replicas.new = nodes_with_primary;
         }
 
-        new.extend(groups);
-        self.set(&replicas_path, self.layout_value(&new))?;
-        Ok(successors)
+        if replicas.new <= 1 {
+            for key in BACKUP_KEYS {
+                let path = format!("{path}.{key}");
+                if self.may_change(&path) {
+                    self.document.take(&path);
+                }
+            }
+            return Ok(());
+        }
+
+        self.adapt_count(&format!("{path}.mode.semi-synchronous"), |backups| {
+            backups.min(replicas.new - 1)
+        })?;
+        self.adapt_count(&format!("{path}.mode.dynamic"), |backups| {
+            replicas.quorum_like(backups.saturating_add(1)) - 1
+        })
+    }
+
+    fn adapt_count(&mut self, path: &str, adapt: impl Fn(u32) -> u32) -> Result<(), Diagnostics> {
+        match self.document.deserialize_at(path) {
+            Ok(count) if self.may_change(path) && adapt(count) != count => {
+                self.set(path, Value::Integer(adapt(count).into()))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn remark(&mut self, namespace: &str, remark: &str) {
@@ -246,6 +465,7 @@ impl Mover<'_> {
         &mut self,
         policy_path: &str,
         successors: &Successors,
+        new: &Layout,
     ) -> Result<(), Diagnostics> {
         for key in LEADER_KEYS {
             let path = format!("{policy_path}.{key}");
@@ -253,8 +473,21 @@ impl Mover<'_> {
                 self.set(&path, Value::String(leader.clone()))?;
             }
         }
+
+        let is_missing_node = |name: &str| {
+            split_node_name(name).is_some_and(|(location, number)| {
+                new.get(location)
+                    .is_some_and(|&count| (count as usize) < number as usize)
+            })
+        };
         for key in [WITNESSES, ARBITERS, LEARNERS] {
-            self.rename_list(&format!("{policy_path}.{key}"), successors)?;
+            let path = format!("{policy_path}.{key}");
+            let old_members = self.names_at(&path);
+            let mut members = renamed(&old_members, successors);
+            members.retain(|name| !is_missing_node(name));
+            if members != old_members {
+                self.set(&path, self.list(&members))?;
+            }
         }
         Ok(())
     }
@@ -271,10 +504,25 @@ impl Mover<'_> {
             }
 
             for entry in entries {
-                for name in renamed(&[canonical_name(&entry.key, self.document)], successors) {
+                let stays =
+                    self.keeps_user_settings && !self.document.is_in_preset(&entry.key_span);
+                let names = if stays {
+                    vec![entry.key]
+                } else {
+                    renamed(&[canonical_name(&entry.key, self.document)], successors)
+                };
+                for name in names {
                     let path = format!("{path}.{}", quoted(&name));
-                    self.document
-                        .set_value(&path, &entry.key_span, entry.node.clone())?;
+                    let mut lags = entry.node.clone();
+                    if let Value::Table(lags) = &mut lags.value {
+                        // The user's entry for a location adds to the one that has just moved there.
+                        for moved in self.document.entries(&path) {
+                            if lags.get(&moved.key).is_none() {
+                                lags.push(moved.clone());
+                            }
+                        }
+                    }
+                    self.document.set_value(&path, &entry.key_span, lags)?;
                 }
             }
         }
@@ -289,7 +537,7 @@ impl Mover<'_> {
         replicas: ReplicaCounts,
     ) -> Result<(), Diagnostics> {
         let regions_path = format!("{path}.regions");
-        if self.document.get(&regions_path).is_some() {
+        if self.may_change(&regions_path) {
             let regions = (1..=self.length_of(&regions_path))
                 .map(|number| self.names_at(&format!("{regions_path}.{number}")))
                 .map(|names| renamed(&names, successors))
@@ -312,13 +560,12 @@ impl Mover<'_> {
                     new: n.min(replicas.new),
                 };
             }
-            self.set(&format!("{path}.n"), Value::Integer(copies.new.into()))?;
+            self.adapt_count(&format!("{path}.n"), |_| copies.new)?;
         }
 
-        for key in ["r", "w"] {
-            let path = format!("{path}.{key}");
-            if counts_all_regions && let Ok(size) = self.document.deserialize_at(&path) {
-                self.set(&path, Value::Integer(copies.quorum_like(size).into()))?;
+        if counts_all_regions {
+            for key in ["r", "w"] {
+                self.adapt_count(&format!("{path}.{key}"), |size| copies.quorum_like(size))?;
             }
         }
         Ok(())
@@ -351,9 +598,9 @@ impl Mover<'_> {
         self.set(path, self.list(&new))
     }
 
-    /// The name or the list of names at a path; none if there is something else.
+    /// Returns the name or names at a path, if they should follow the replicas.
     fn names_at(&self, path: &str) -> Vec<String> {
-        let Some(node) = self.document.get(path) else {
+        let (Some(node), true) = (self.document.get(path), self.may_change(path)) else {
             return Vec::new();
         };
         let items = node.as_array().unwrap_or(std::slice::from_ref(node));
@@ -366,19 +613,6 @@ impl Mover<'_> {
     fn length_of(&self, path: &str) -> usize {
         let list = self.document.get(path).and_then(Node::as_array);
         list.map_or(0, <[Node]>::len)
-    }
-
-    /// The replicas at a path, with canonical names; none if they are combinations or malformed.
-    fn layout_at(&self, path: &str) -> Layout {
-        let spec = self.document.deserialize_at::<ReplicasSpec>(path);
-        let mut layout = Layout::new();
-        for ReplicaCount { name, count } in spec.map_or(Vec::new(), |spec| spec.entries) {
-            let total = layout
-                .entry(canonical_name(name.get_ref(), self.document))
-                .or_default();
-            *total = total.saturating_add(count);
-        }
-        layout
     }
 
     /// A list if each location has one replica, otherwise a table of counts.
@@ -420,6 +654,41 @@ impl Mover<'_> {
         let node = self.node(value);
         self.document.set_value(path, &self.option, node)
     }
+}
+
+/// A namespace's replicas before the move.
+struct OldLayout {
+    /// Groups such as `edges`, which don't move.
+    groups: Layout,
+    /// The leader's location comes first, and those of witnesses last.
+    locations: Layout,
+    /// The number of locations that aren't witnesses.
+    with_data: usize,
+}
+
+impl OldLayout {
+    /// Returns the name and node count of the location that the new one at `index` takes after.
+    fn predecessor(&self, index: usize) -> (&str, u32) {
+        let (name, &count) = self
+            .locations
+            .get_index(index)
+            .or_else(|| self.locations.get_index(self.with_data.saturating_sub(1)))
+            .expect("there is an old location");
+        (name, count)
+    }
+}
+
+/// Reads the replicas at a path, with canonical names. Returns none if the value is malformed.
+fn layout_at(document: &Document, path: &str) -> Layout {
+    let spec = document.deserialize_at::<ReplicasSpec>(path);
+    let mut layout = Layout::new();
+    for ReplicaCount { name, count } in spec.map_or(Vec::new(), |spec| spec.entries) {
+        let total = layout
+            .entry(canonical_name(name.get_ref(), document))
+            .or_default();
+        *total = total.saturating_add(count);
+    }
+    layout
 }
 
 /// The number of replicas of a key, before and after the move.

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use super::SourceText;
 use super::drafts::Layers;
 use super::topics::Topic;
-use crate::presets::{Evidence, PRESET_PREFIX, Preset};
+use crate::presets::{Evidence, Preset};
 use crate::text::{Document, Node, quoted};
 
 /// A value that describes the system, not its workload. A distribution is one value.
@@ -125,9 +125,7 @@ fn evidence(document: &Document, node: &Node) -> Option<Evidence> {
         return Some(weakest);
     }
 
-    let source = document.sources().locate(&node.span)?;
-    let is_preset = source.name.starts_with(PRESET_PREFIX);
-    is_preset.then(|| Evidence::at(source.text, source.range))
+    Evidence::in_document(document, &node.span)
 }
 
 /// Price lists and limits name their own sources. But a page of limits does not say what customers

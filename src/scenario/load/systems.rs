@@ -10,12 +10,14 @@ use edgelag_model::cache::Tier;
 
 use super::extends::{Chain, is_scenario_file, read_scenario_file, take_key};
 use super::patch::{Edit, Patch, merge_namespace};
+use super::regions;
 use super::shape::Shape;
 use super::workloads::namespace_paths;
 use crate::check::size_limits::check_counts;
 use crate::presets::{PRESET_PREFIX, Preset, preset_named, suggest_preset};
 use crate::text::{
-    Diagnostic, Document, Entry, Files, LoadError, Node, Segment, SourceRange, Table, quoted,
+    Diagnostic, Diagnostics, Document, Entry, Files, LoadError, Node, Segment, SourceRange, Table,
+    Value, quoted,
 };
 
 const SYSTEM: &str = "system";
@@ -89,6 +91,39 @@ impl Systems {
         let all = self.namespaces.iter();
         all.filter_map(|it| Some((it.namespace.key.clone(), preset_named(&it.name)?)))
             .collect()
+    }
+
+    /// Adapts each preset to the `replicas` that its namespace has in `document`.
+    pub(super) fn follow_replicas(&self, document: &mut Document) -> Result<(), Diagnostics> {
+        for system in self
+            .namespaces
+            .iter()
+            .filter(|system| preset_named(&system.name).is_some())
+        {
+            if let Some(replicas) = system.store.get("replicas") {
+                regions::follow_replicas(document, &quoted(&system.namespace.key), replicas)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the presets' layout-dependent settings with a reference to each preset, so that
+    /// they still follow the replicas when the document is saved and loaded again.
+    pub(super) fn refer_to_presets(&self, document: &mut Document) {
+        for (namespace, preset) in self.presets() {
+            let namespace = quoted(&namespace);
+            for path in regions::inherited_layout_paths(document, &namespace) {
+                document.take(&path);
+            }
+
+            let span = document.span_of(&format!("namespace.{namespace}"));
+            let name = Node {
+                span: span.clone(),
+                value: Value::String(preset.name.to_owned()),
+            };
+            // If the namespace isn't a table, the resolver reports that.
+            _ = document.set_value(&format!("namespace.{namespace}.{SYSTEM}"), &span, name);
+        }
     }
 
     /// Returns the namespaces whose store, in the finished `document`, comes from a system alone.

@@ -125,7 +125,8 @@ impl Topic {
             ["namespace", _, "timeout"] => Topic::Timeout,
             ["namespace", _, "price", "list"] => Topic::PriceList,
             ["locations", "own", _] => Topic::Zones,
-            ["client", _, "access"] => Topic::AccessTime,
+            ["client" | "namespace", _, "access"] => Topic::AccessTime,
+            ["namespace", _, "restart_after"] => Topic::FailoverTime,
             ["site", _, "service", "hit" | "fill"] => Topic::CacheTime,
             ["site" | "namespace", _, "service", "read"]
             | ["namespace", _, "service", "primary", "read"]
@@ -200,9 +201,12 @@ impl Topic {
             | [_, "hints", "after" | "retry"]
             | [_, "repair", "after" | "crawler"] => Topic::RepairDelay,
             [_, "reads", "past"] => Topic::ReadAge,
-            [_, "promote_after" | "election_timeout" | "lease"] => Topic::FailoverTime,
+            [
+                _,
+                "promote_after" | "election_timeout" | "lease" | "failback",
+            ] => Topic::FailoverTime,
             [_, "fence_after"] => Topic::FenceTime,
-            [_, "commit_wait" | "lead_time"] => Topic::CommitWait,
+            [_, "commit_wait"] => Topic::CommitWait,
             _ => return None,
         };
         Some(topic)

@@ -1,7 +1,8 @@
-//! What the comments of a preset say about it: when it was checked, and where each value comes
-//! from.
+//! Reads where each value of a preset comes from, as marked in its comments.
 
 use std::ops::Range;
+
+use crate::text::Document;
 
 /// Where a value of a preset comes from. The best evidence is first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -25,42 +26,18 @@ const KEYWORDS: [(&str, Evidence); 3] = [
     ("MEASURED", Evidence::Measured),
 ];
 
-/// When a preset was last held against its sources.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Checked<'a> {
-    /// The day, as `2026-12-26`.
-    pub date: &'a str,
-    /// Whether any of the sources could be read on that day.
-    pub has_sources: bool,
-}
-
-impl<'a> Checked<'a> {
-    /// Reads the line `# Checked: 2026-12-26, against [1] [2]` in the head of a preset.
-    pub(super) fn in_head(text: &'a str) -> Option<Checked<'a>> {
-        let line = text
-            .lines()
-            .take_while(|line| line.starts_with('#'))
-            .find_map(|line| line.strip_prefix("# Checked:"))?;
-        let (date, sources) = line.trim().split_once(',')?;
-
-        let digits = date.split('-').map(|part| {
-            let is_number = part.bytes().all(|byte| byte.is_ascii_digit());
-            is_number.then_some(part.len())
-        });
-        if !digits.eq([4, 2, 2].map(Some)) {
-            return None;
-        }
-        Some(Checked {
-            date,
-            has_sources: has_citation(sources),
-        })
-    }
-}
-
 impl Evidence {
+    /// Returns the evidence for the value at `span`, or `None` if it doesn't come from a preset.
+    pub(crate) fn in_document(document: &Document, span: &Range<usize>) -> Option<Evidence> {
+        let source = document.sources().locate(span)?;
+        document
+            .is_in_preset(span)
+            .then(|| Evidence::at(source.text, source.range))
+    }
+
     /// The mark of the value at `span` in the text of a preset: in the comments of its lines, or
     /// directly above them. A mark at the header of a table counts for values that have none.
-    pub(crate) fn at(text: &str, span: Range<usize>) -> Evidence {
+    fn at(text: &str, span: Range<usize>) -> Evidence {
         let own = Evidence::in_comments(&comments_at(text, span.clone()));
         if own != Evidence::Unmarked {
             return own;
@@ -141,18 +118,5 @@ mod tests {
         ] {
             assert_eq!(mark_of_seven(text), expected, "{text}");
         }
-    }
-
-    #[test]
-    fn the_head_says_when_and_whether_sources_were_read() {
-        let read = |text| Checked::in_head(text).map(|checked| (checked.date, checked.has_sources));
-
-        let with_sources = "# A.\n# Checked:     2026-12-26, against [1] [2]\n";
-        assert_eq!(read(with_sources), Some(("2026-12-26", true)));
-        let without = "# Checked: 2026-12-26, no source could be read again\n";
-        assert_eq!(read(without), Some(("2026-12-26", false)));
-
-        assert_eq!(read("# Checked: 2026-12, against [1]\n"), None);
-        assert_eq!(read("a = 1\n# Checked: 2026-12-26, against [1]\n"), None);
     }
 }

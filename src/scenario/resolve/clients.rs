@@ -134,7 +134,11 @@ fn resolve_population(
         step: None,
         miss_writers: None,
         fills_misses_of: None,
-        access_delay: spec.access.clone(),
+        access_delay: spec
+            .access
+            .as_ref()
+            .or(file.namespace_at(namespace).default_access())
+            .cloned(),
         sessions,
         token,
         retries: spec.retries.value().copied(),

@@ -12,11 +12,12 @@ use edgelag_model::replication::{
     ConfigError, CustomPolicies, Placement, Policy, PolicyNames, ReplicationSpec,
 };
 use edgelag_model::topology::{Location, enclosing_location, find_location};
-use edgelag_model::workload::{Keys, TraceKeys};
+use edgelag_model::workload::{ArrivalProcess, Keys, TraceKeys};
 
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
 use crate::check::namespaces::check_namespace;
+use crate::presets::Evidence;
 use crate::resolve::change_streams::resolve_change_stream;
 use crate::resolve::faults::FaultDrafts;
 use crate::resolve::key_origins::key_origins;
@@ -201,6 +202,10 @@ impl<'a> NamespaceContext<'a> {
                 .into_iter()
                 .chain(timeout)
                 .min(),
+            restart_after: spec.restart_after,
+            has_assumed_capacity: spec.concurrency.as_ref().is_some_and(|concurrency| {
+                Evidence::in_document(self.document, &concurrency.span()) == Some(Evidence::Assumed)
+            }),
             limits: spec.limits.clone(),
             price,
             has_faults: self.has_faults(),
@@ -237,6 +242,22 @@ impl<'a> NamespaceContext<'a> {
             .map(|&index| &self.populations[index])
     }
 
+    /// Returns a location's writes, apart from those whose rate over time isn't known in advance.
+    fn writes_at(&self, location: LocationIx) -> Vec<ArrivalProcess> {
+        self.namespace_populations()
+            .flat_map(|clients| &clients.streams)
+            .filter(|stream| stream.location == location && stream.mix.share_of_writes() > 0.0)
+            .filter_map(|stream| {
+                let arrivals = match stream.process.period() {
+                    Some(_) => ArrivalProcess::Steady(stream.per_second),
+                    None if stream.process.is_poisson() => stream.process.clone(),
+                    None => return None,
+                };
+                Some(arrivals.scaled_by(stream.mix.share_of_writes()))
+            })
+            .collect()
+    }
+
     fn all_locations(&self) -> impl Iterator<Item = LocationIx> {
         (0..self.locations.len()).map(LocationIx::from_position)
     }
@@ -255,6 +276,11 @@ impl<'a> NamespaceContext<'a> {
     /// A key that sorts by round-trip time. On a tie, the nodes of `from`'s own location come
     /// first.
     fn distance(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, bool) {
+        // Drivers balance requests over all zones of their region.
+        if self.locations[to].parent == Some(from) {
+            return (Some(Duration::ZERO), false);
+        }
+
         let location_of = |at| enclosing_location(self.locations, at);
         let is_remote = location_of(from) != location_of(to);
         (self.network.distance(from, to), is_remote)
@@ -308,6 +334,7 @@ impl<'a> NamespaceContext<'a> {
             location: &|name| find_location(self.locations, name),
             policies: self.policies,
             key_origins: &|| key_origins(&self.clients(), keys),
+            writes_at: &|location| self.writes_at(location),
         };
 
         match replication.get_ref().resolve(placement, &names) {
@@ -320,16 +347,7 @@ impl<'a> NamespaceContext<'a> {
                 let span = field
                     .and_then(|field| self.span_of_policy_parameter(field, entry.as_deref()))
                     .unwrap_or_else(|| replication.span());
-                let is_overridden =
-                    self.document.is_in_preset(&span) && !self.document.is_in_preset(&replicas);
-
-                let error = Diagnostic::unlabeled(problem, span);
-                if !is_overridden {
-                    return Err(error);
-                }
-                Err(error
-                    .with_secondary(replicas, "the system's policy does not fit these replicas")
-                    .with_help("remove `replicas`, and move the system with --regions A,B,C"))
+                Err(Diagnostic::unlabeled(problem, span))
             }
         }
     }

@@ -10,7 +10,7 @@ use edgelag_base::{Duration, LocationIx, Problem, Spanned};
 use edgelag_model::network::{
     GeoSpec, HubDistances, HubGraph, Leg, Network, PathEnd, Profile, RoundTrips, Route,
 };
-use edgelag_model::topology::{Location, enclosing_location};
+use edgelag_model::topology::{Location, enclosing_location, split_node_name};
 
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::spec::file::ScenarioFile;
@@ -188,19 +188,10 @@ fn resolve_routes(
     routes
 }
 
-/// Routes on which requests between a location and its own nodes take no time.
+/// Returns routes on which requests between a location and its first node take no time.
 ///
-/// A request reaches a coordinator in its own location at once, and only the coordinator's messages
-/// to the replicas cross the network. Without these routes, a second node would slow down reads.
+/// Clients run in that node's zone, and reach it as quickly as they would a lone replica.
 fn routes_to_nodes(locations: &[Location]) -> Vec<Route> {
-    let mut nodes_by_location: IndexMap<LocationIx, Vec<LocationIx>> = IndexMap::new();
-    for (position, node) in locations.iter().enumerate() {
-        if let Some(parent) = node.parent {
-            let nodes = nodes_by_location.entry(parent).or_default();
-            nodes.push(LocationIx::from_position(position));
-        }
-    }
-
     let instant = |from, to| Route {
         from: Some(from),
         to: Some(to),
@@ -209,9 +200,14 @@ fn routes_to_nodes(locations: &[Location]) -> Vec<Route> {
         }),
     };
     let mut routes = Vec::new();
-    for (location, nodes) in nodes_by_location {
-        routes.push(instant(vec![location], nodes.clone()));
-        routes.push(instant(nodes, vec![location]));
+    for (position, node) in locations.iter().enumerate() {
+        if let Some(parent) = node.parent
+            && is_in_first_zone(node)
+        {
+            let node = LocationIx::from_position(position);
+            routes.push(instant(vec![parent], vec![node]));
+            routes.push(instant(vec![node], vec![parent]));
+        }
     }
     routes
 }
@@ -242,7 +238,7 @@ impl NetworkBuilder<'_> {
 
     fn build_constant(self, rtt: Duration) -> Network {
         let between = |a, b| match relation(self.locations, a, b) {
-            Relation::SameSpan => Duration::ZERO,
+            Relation::SameZone => Duration::ZERO,
             // Nodes are never farther apart than locations.
             Relation::Siblings => rtt.min(RTT_BETWEEN_NODES),
             Relation::Remote => rtt,
@@ -371,9 +367,9 @@ impl NetworkBuilder<'_> {
 /// How two locations or nodes are related.
 #[derive(Clone, Copy)]
 enum Relation {
-    /// They are the same, or one is a node of the other.
-    SameSpan,
-    /// They are different nodes of one location.
+    /// They are the same, or one is the first node of the other.
+    SameZone,
+    /// They are in different zones of one location.
     Siblings,
     /// They are, or belong to, different locations.
     Remote,
@@ -383,20 +379,25 @@ impl Relation {
     /// The default round-trip time within a location; `None` between locations.
     fn local_round_trip(self) -> Option<Duration> {
         match self {
-            Relation::SameSpan => Some(RTT_WITHIN_A_LOCATION),
+            Relation::SameZone => Some(RTT_WITHIN_A_LOCATION),
             Relation::Siblings => Some(RTT_BETWEEN_NODES),
             Relation::Remote => None,
         }
     }
 }
 
+/// Returns true for a location's first node, and for the location itself, where clients run.
+fn is_in_first_zone(location: &Location) -> bool {
+    !location.is_node() || split_node_name(&location.name).is_some_and(|(_, number)| number == 1)
+}
+
 fn relation(locations: &[Location], a: LocationIx, b: LocationIx) -> Relation {
     if enclosing_location(locations, a) != enclosing_location(locations, b) {
         Relation::Remote
-    } else if a != b && locations[a].is_node() && locations[b].is_node() {
+    } else if a != b && !(is_in_first_zone(&locations[a]) && is_in_first_zone(&locations[b])) {
         Relation::Siblings
     } else {
-        Relation::SameSpan
+        Relation::SameZone
     }
 }
 

@@ -100,6 +100,8 @@ fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<
             "unit"
         } else if tariff.each_region && is_transfer {
             "each_region"
+        } else if tariff.double_if_strong && *item != CostItem::OriginRequests {
+            "double_if_strong"
         } else {
             continue;
         };

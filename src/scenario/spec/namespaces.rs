@@ -33,7 +33,8 @@ pub(crate) struct NamespaceSpec {
     /// Locations of the replicas: a list, or counts such as `{ Frankfurt = 3, Amsterdam = 2 }`.
     /// Several replicas in one location are its nodes, `Frankfurt.1` and so on, which are a
     /// zone-to-zone round trip (1.55 ms) apart. `"edges"` places a replica at each edge. With
-    /// `{ choose = 3, from = […] }`, each combination is a case.
+    /// `{ choose = 3, from = […] }`, each combination is a case. With a `system`, a list moves its
+    /// nodes and roles as `--regions` does.
     pub(crate) replicas: Spanned<ReplicasSpec>,
     /// Replication policy: how writes reach the replicas, and which replicas serve reads. Required
     /// with several replicas; `single` by default with one.
@@ -73,6 +74,12 @@ pub(crate) struct NamespaceSpec {
     /// Session token, which keeps users from reading anything older than what they have already
     /// read or written. All clients with `sessions` or `steps` carry it. None by default.
     pub(crate) token: Option<Spanned<Token>>,
+    /// Time until a managed service restarts a failed replica on another machine, with all its
+    /// data; default never. This cuts `replica-down` faults short, but not the loss of a location.
+    pub(crate) restart_after: Option<Duration>,
+    /// Default `access` time of clients, such as the hop to a Redis server; none by default. It
+    /// doesn't apply behind a cache.
+    pub(crate) access: Option<Dist<Duration>>,
     /// How replicas that were down catch up.
     pub(crate) catch_up: Option<Spanned<CatchUp>>,
     /// Limit on accepted requests; none by default.
@@ -93,6 +100,14 @@ fn keys_of_traces() -> Spanned<Keys> {
 }
 
 impl NamespaceSpec {
+    /// Returns the access time for clients that don't set their own.
+    pub(crate) fn default_access(&self) -> Option<&Dist<Duration>> {
+        match self.cache.tiers().next() {
+            Some(_) => None,
+            None => self.access.as_ref(),
+        }
+    }
+
     /// `conflicts`, or its default.
     pub(crate) fn conflict_rule(&self) -> ConflictsSpec {
         self.conflicts.value().copied().unwrap_or_default()

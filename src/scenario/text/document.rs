@@ -2,10 +2,12 @@
 
 use std::ops::Range;
 
+use itertools::Itertools;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
+use super::name::quoted;
 use super::path::{self, Segment, find_unquoted, parse_path, parse_quoted_path};
 use super::question::question;
 use super::recovery;
@@ -85,10 +87,51 @@ impl Document {
 
     /// Joins errors in this document with its texts, so that they can be shown.
     pub(crate) fn failure(&self, diagnostics: impl Into<Diagnostics>) -> LoadError {
+        let errors = diagnostics
+            .into()
+            .into_iter()
+            .map(|error| self.point_at_override(error));
         LoadError {
             sources: self.sources.clone(),
-            diagnostics: diagnostics.into(),
+            diagnostics: Diagnostics::from_unsorted(errors.collect()),
         }
+    }
+
+    /// Moves an error out of a preset's text, to the closest setting that the user wrote. Presets
+    /// are valid on their own, so one of the user's settings must conflict with it.
+    fn point_at_override(&self, mut error: Diagnostic) -> Diagnostic {
+        if !self.is_in_preset(&error.primary.span) {
+            return error;
+        }
+
+        let path = entries_leading_to(&self.root, &error.primary.span);
+        let [_, namespace, within @ .., setting] = &path[..] else {
+            return error;
+        };
+        let mut tables = within.iter().rev().chain([namespace]);
+        let own = tables.find_map(|table| self.last_user_value(&table.node));
+        error.primary.span = own.unwrap_or(&namespace.key_span).clone();
+
+        let key = within
+            .iter()
+            .chain([setting])
+            .map(|entry| quoted(&entry.key))
+            .join(".");
+        error.with_help(format!(
+            "the preset sets `{key}`; override it, or remove it with {key} = \"off\""
+        ))
+    }
+
+    /// Returns the span of the last store setting below `node` that doesn't come from a preset.
+    fn last_user_value<'n>(&self, node: &'n Node) -> Option<&'n SourceRange> {
+        let Some(table) = node.as_table() else {
+            return (!self.is_in_preset(&node.span)).then_some(&node.span);
+        };
+        table
+            .iter()
+            .filter(|entry| entry.key != "keys")
+            .filter_map(|entry| self.last_user_value(&entry.node))
+            .max_by_key(|span| span.start)
     }
 
     /// Whether a span is in the text of a preset.
@@ -336,6 +379,17 @@ fn entry_to_line(entry: &Entry) -> String {
         .strip_prefix('{')
         .and_then(|text| text.strip_suffix('}'));
     without_braces.unwrap_or(&text).trim().to_owned()
+}
+
+/// Returns the nested entries from `node` down to the one whose key or value is at `span`.
+fn entries_leading_to<'n>(node: &'n Node, span: &SourceRange) -> Vec<&'n Entry> {
+    let mut entries = node.as_table().into_iter().flatten();
+    let Some(entry) =
+        entries.find(|entry| entry.key_span == *span || entry.node.spans().contains(&span))
+    else {
+        return Vec::new();
+    };
+    [vec![entry], entries_leading_to(&entry.node, span)].concat()
 }
 
 /// Splits `path=value` at the first `=` outside quotes.

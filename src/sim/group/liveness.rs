@@ -5,6 +5,7 @@ use edgelag_model::replication::{Exchange, ExchangeKind, Message, Participant, P
 
 use crate::context::Context;
 use crate::group::ReplicaGroup;
+use crate::group::membership::Failback;
 use crate::group::terms::Term;
 use crate::requests::Request;
 
@@ -22,11 +23,14 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// A coordinator is down if its location is down, or if its location has replicas and all of
-    /// them are down.
+    /// A coordinator is down if its location is down, or if it runs on replicas that are all down.
     fn can_coordinate(&self, location: LocationIx) -> bool {
         if self.membership.is_location_down(location) {
             return false;
+        }
+
+        if self.spec.policy.clients_coordinate() {
+            return true;
         }
 
         let mut has_replicas = false;
@@ -134,6 +138,20 @@ impl ReplicaGroup<'_> {
             || self.lease_expired(&route.exchange(), context.now())
     }
 
+    /// Returns true if a change of leader would abort the request.
+    pub(crate) fn needs_stable_leader(&self, request: &Exchange) -> bool {
+        request.kind == ExchangeKind::Write || self.spec.policy.reads_consult_leader()
+    }
+
+    /// Returns true if a new request must wait until the leader has handed off.
+    #[inline]
+    pub(crate) fn awaits_handoff(&self, request: &Exchange) -> bool {
+        matches!(
+            self.membership.leadership.failback,
+            Failback::Draining { .. }
+        ) && self.needs_stable_leader(request)
+    }
+
     /// Whether the leader is at a location.
     pub(crate) fn leads(&self, at: LocationIx) -> bool {
         self.leader_for(at)
@@ -149,7 +167,17 @@ impl ReplicaGroup<'_> {
         {
             return now >= since + after;
         }
-        false
+
+        // A leader that needs no majority to commit still steps down without one.
+        self.membership
+            .leadership
+            .without_majority_since()
+            .is_some_and(|since| {
+                self.spec
+                    .policy
+                    .election()
+                    .is_some_and(|rules| rules.can_lose_writes() && now >= since + rules.timeout)
+            })
     }
 
     /// Whether a participant has no use for a message of a write that began in `term`: the

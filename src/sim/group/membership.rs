@@ -142,6 +142,8 @@ impl IndexMut<ReplicaIx> for Membership {
 pub(crate) struct ReplicaStatus {
     /// The number of active faults that take it down.
     outages: u16,
+    /// The times at which a restart will cut one of those faults short.
+    restarts: Vec<Time>,
     /// Whether the other nodes know that it is down.
     is_outage_detected: bool,
     /// False from the loss of its disk until it has copied the data of others.
@@ -213,6 +215,7 @@ impl Transfer {
 impl ReplicaStatus {
     const UP: ReplicaStatus = ReplicaStatus {
         outages: 0,
+        restarts: Vec::new(),
         is_outage_detected: false,
         has_disk: true,
         disk_losses: 0,
@@ -245,6 +248,18 @@ impl ReplicaStatus {
     pub(crate) fn end_outage(&mut self) -> bool {
         self.outages -= 1;
         self.outages == 0
+    }
+
+    pub(crate) fn plan_restart(&mut self, at: Time) {
+        self.restarts.push(at);
+    }
+
+    /// Removes a restart that is planned for this time. Returns false if there's none left.
+    pub(crate) fn take_restart(&mut self, at: Time) -> bool {
+        self.restarts
+            .extract_if(.., |planned| *planned == at)
+            .next()
+            .is_some()
     }
 
     /// Lets the other nodes learn whether it is down now.
@@ -359,6 +374,18 @@ pub(crate) struct Leadership {
     last_election: u16,
     /// Whether that election is still in progress.
     is_electing: bool,
+    pub(crate) failback: Failback,
+}
+
+/// The progress of a handoff to the preferred location.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Failback {
+    #[default]
+    Idle,
+    /// The preferred location is healthy, but must stay that way for a while.
+    Waiting { until: Time },
+    /// New requests are parked while the leader finishes those in flight.
+    Draining { deadline: Time },
 }
 
 impl Leadership {

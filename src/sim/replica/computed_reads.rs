@@ -55,6 +55,7 @@ impl ReplicaHandler<'_, '_> {
                 key,
                 outcome.snapshot,
                 outcome.is_from_leader,
+                read.strong,
                 weight,
             );
         }

@@ -38,6 +38,7 @@ impl ReplicaHandler<'_, '_> {
 
         let mut running = RunningExchange::new(read.requester, read.request, route, rank);
         running.measured_at = read.measured_at;
+        running.strong = read.strong;
         if let Some(op) = read.on_behalf_of
             && self.operations.has_token(self.operations.get(op))
         {

@@ -8,8 +8,8 @@ use crate::event::Requester;
 use crate::hold::ExchangeId;
 
 impl ReplicaHandler<'_, '_> {
-    /// Parks a request whose coordinator is down, or is a leader whose lease has expired. Returns
-    /// whether it did.
+    /// Parks a request whose coordinator is down, or is a leader whose lease has expired or that is
+    /// handing off. Returns whether it did.
     #[inline]
     pub(super) fn park_if_unavailable(&mut self, id: ExchangeId) -> bool {
         let running = &mut self.exchanges[id];
@@ -19,6 +19,7 @@ impl ReplicaHandler<'_, '_> {
             && !self
                 .group
                 .lease_expired(&running.exchange, self.context.now())
+            && (running.is_accepted || !self.group.awaits_handoff(&running.exchange))
         {
             return false;
         }

@@ -145,7 +145,7 @@ impl ReplicaHandler<'_, '_> {
         let weight = self.weight(read.requester, key);
         let is_from_leader = self.group.leads(read.exchange.coordinator);
         self.meter
-            .count_origin_response(reader, key, result, is_from_leader, weight);
+            .count_origin_response(reader, key, result, is_from_leader, read.strong, weight);
 
         if let Some(since) = read.waiting_since
             && result.read_at > since

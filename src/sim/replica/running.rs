@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::cache::Snapshot;
-use edgelag_model::replication::{Exchange, ExchangeKind, Route};
+use edgelag_model::replication::{Exchange, ExchangeKind, Route, StrongRead};
 
 use crate::event::{OpId, Requester};
 use crate::event_queue::Priority;
@@ -46,6 +46,8 @@ pub(crate) struct RunningExchange {
 
     /// The location that counts a read; `None` for writes and unmeasured reads.
     pub(super) measured_at: Option<LocationIx>,
+    /// Set if the client asked for a fresher read than the policy gives by default.
+    pub(super) strong: Option<StrongRead>,
     /// When it first had to wait for a replica to catch up.
     pub(super) waiting_since: Option<Time>,
     /// The operation whose session token the exchange carries, as long as it waits for the result.
@@ -79,6 +81,7 @@ impl RunningExchange {
             value: None,
             tags: None,
             measured_at: None,
+            strong: None,
             waiting_since: None,
             token_holder: None,
             token_requirement: None,

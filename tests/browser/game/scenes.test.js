@@ -147,7 +147,6 @@ test("each scene has a URL", async (t) => {
     why: "Tap any cat.",
     cable: "Swipe",
     heal: "Tokyo must ask.",
-    you: "like Workers KV",
     end: "You caught",
   };
   for (const [scene, words] of Object.entries(scenes)) {
@@ -160,12 +159,10 @@ test("each scene has a URL", async (t) => {
 });
 
 for (const screen of [DESKTOP, DARK_PHONE]) {
-  for (const scene of ["#keep", "#you"]) {
-    test(`the slider in ${scene} shows its label and a goal on a ${screen.name}`, async (t) => {
-      const game = await Game.open(t, scene, { screen });
-      await game.setTtl(45);
-      await game.assertShows("label[for=ttl]", "Cities remember for 45 seconds");
-      await game.assertShows("#goals", "Goal: ");
-    });
-  }
+  test(`the slider shows its label and a goal on a ${screen.name}`, async (t) => {
+    const game = await Game.open(t, "#keep", { screen });
+    await game.setTtl(45);
+    await game.assertShows("label[for=ttl]", "Cities remember for 45 seconds");
+    await game.assertShows("#goals", "Goal: ");
+  });
 }

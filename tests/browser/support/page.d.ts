@@ -11,7 +11,6 @@ declare var current: any;
 declare var DIGITS: any;
 declare var FIRST_QUESTION: any;
 declare var go: any;
-declare var interpolate: any;
 declare var map: any;
 declare var markCities: any;
 declare var ORDER: any;
@@ -24,7 +23,6 @@ declare var selected: any;
 declare var shareOfDogs: any;
 declare var simulation: any;
 declare var SPAN: any;
-declare var STORED: any;
 declare var TOKYO: any;
 declare var world: any;
 

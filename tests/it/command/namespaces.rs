@@ -22,7 +22,7 @@ fn a_cost_of_zero_is_explained() {
 fn an_exceeded_limit_names_its_namespace() {
     let folder = Folder::empty().file("shop.toml", SHOP);
     let summary = folder
-        .edgelag("run shop.toml --on etcd,cloudfront-kvs")
+        .edgelag("run shop.toml --on etcd,vercel-edge-config")
         .run()
         .stdout();
     assert!(
@@ -34,7 +34,7 @@ fn an_exceeded_limit_names_its_namespace() {
 #[test]
 fn one_system_does_not_replace_the_results_of_a_comparison() {
     let folder = Folder::empty().file("shop.toml", SHOP);
-    for systems in ["etcd,riak", "etcd"] {
+    for systems in ["etcd,dynamo-quorum", "etcd"] {
         folder
             .edgelag(&format!("run shop.toml --on {systems}"))
             .run()

@@ -108,12 +108,12 @@ fn no_write_fails_on_workers_kv() {
 fn it_needs_one_system() {
     let folder = Folder::empty();
     folder
-        .edgelag("new --on etcd,consul")
+        .edgelag("new --on etcd,zookeeper")
         .run()
         .exits(2)
         .stderr_eq(str![[r#"
 error: a new scenario starts on one system
-  = help: pick one and compare them later: edgelag run my.toml --on etcd,consul
+  = help: pick one and compare them later: edgelag run my.toml --on etcd,zookeeper
 
 "#]]);
 }

@@ -79,7 +79,7 @@ fn nobody_is_told_that_systems_replace_a_preset() {
     folder.edgelag("new s.toml --on workers-kv").run().exits(0);
 
     for scenario in ["s.toml", "preset:workers-kv"] {
-        let command = format!("run {scenario} --on etcd,riak --duration 1s --trials 1");
+        let command = format!("run {scenario} --on etcd,dynamo-quorum --duration 1s --trials 1");
         let messages = folder.edgelag(&command).run().exits(0).stderr();
         assert!(!messages.contains("replaces"), "{messages}");
     }

@@ -58,7 +58,7 @@ fn results_of_systems_do_not_replace_those_of_the_scenario() {
     let folder = Folder::empty()
         .file(
             "small.toml",
-            WORKLOAD.replace("keys.count = 5", "keys = 5\nsystem = 'riak'"),
+            WORKLOAD.replace("keys.count = 5", "keys = 5\nsystem = 'dynamo-quorum'"),
         )
         .file("other.toml", STORE);
     folder.edgelag("run small.toml -q").run().exits(0);

@@ -52,7 +52,6 @@ fn invalid_quorum_settings() {
         "n = 2, r = 1, w = 1, sloppy = true",
         "n = 4, r = 1, w = 1",
         r#"n = 2, r = 1, w = 1, scope = "local""#,
-        r#"r = 1, w = 2, read_repair = "blocking""#,
         r#"r = 2, w = 2, hedge = "5ms""#,
         r#"r = 1, w = 2, reads_to = "random", hedge.quantile = 1"#,
         r#"r = 1, w = 2, regions = [["FRA"]]"#,

@@ -19,7 +19,7 @@ fn published_cards_are_current() {
         "etcd",
         "mongodb-majority",
         "dynamodb-mrec",
-        "alibaba-esa",
+        "cdn-purge",
     ] {
         let card = edgelag_cards::card(preset_named(name).unwrap()).unwrap();
         assert!(

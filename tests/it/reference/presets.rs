@@ -1,71 +1,95 @@
-//! The page about presets: what each one rests on.
+//! Generates the preset reference: what each preset is, what can be changed, and what is assumed.
 
-use std::collections::BTreeSet;
+use itertools::Itertools;
 
-use edgelag_scenario::{Evidence, Preset, SystemValue, Topic, presets, values_of_preset};
+use edgelag_scenario::{Preset, SystemValue, presets, values_of_preset};
 
 use super::pages::head;
 
 const ABOUT: &str = "\
-A preset describes a real system, but not all of its values are known. `edgelag list presets NAME`
-prints a preset with its sources, and marks where each value comes from:
+A preset describes a real system. Select one with `system = \"NAME\"` in a namespace, or with `--on NAME`. Any other key
+in the namespace overrides it. `edgelag list presets NAME` prints a preset, and marks where each value comes from:
 
-- **Published**: a source states the value.
-- **Measured**: we or others measured it.
-- **Fitted**: it was chosen to match a published result, so that result does not validate the preset.
-- **Assumed**: the sources give no value, or only a bound. Replace it if you have better data.
+- `[1]`: a source states it.
+- `MEASURED`: we or others measured it.
+- `FITTED`: it was chosen to match a published result, so that result doesn't validate the preset.
+- `ASSUMPTION`: the sources give no value, or only a bound. Use `--vary` to see whether it matters.
 
-A term appears in several columns if it covers several values, such as read and write service times. Clients, keys, and
-request rates are only examples, and are not listed.
+A preset can't know your hardware. If machines with an assumed capacity are more than 50% busy, the result is
+inconclusive until you set `concurrency` yourself. For a larger machine, also set `price.machine_per_month`.
 
-## Assumptions in a summary
+## Moving a preset
 
-A summary's `Assumed` line lists the assumed values of its presets, unless you override them. To see whether one
-matters, vary it with `--vary`.";
+`replicas = [\"LHR\", \"FRA\", \"IAD\"]` and `--regions LHR,FRA,IAD` both put the leader in the first region, and keep
+each region's nodes and roles: Spanner's third region is still a witness. A consensus group keeps at least three
+members. To choose the number of copies yourself, give counts: `replicas = { LHR = 5 }`.
+
+## Promises
+
+Each preset's header states what its vendor promises. `tools/conformance.py` checks those promises in five layouts,
+and writes the results to `results/presets/conformance.md`.
+
+| Promise | Values |
+|---|---|
+| Consistency | `strong`: no read is stale. `session`: users never go back in time. `within 10s`: without faults, no read is staler than that. `eventual`: no promise. |
+| Node loss, region loss | Which single failures the system survives: `any`, a `minority` of the voters, only `followers`, or `none`. `hidden` means that a replica stands for a whole region, so `replica-down` is a regional outage. |
+| Recovery | The typical downtime after a failure that it survives |
+| Data loss | Whether one failure can lose acknowledged writes |";
 
 pub(super) fn page() -> String {
     let mut page = head("Presets", ABOUT);
-
-    page += "\n## All presets\n\n*Checked* is the date when the preset was last verified against \
-             its sources.\n\n\
-             | Preset | Published | Measured | Fitted | Assumed | Checked |\n\
-             |---|---|---|---|---|---|\n";
-    for preset in presets() {
-        page += &row(preset);
-    }
+    page += "\n## All presets\n\n\
+             | Preset | Description | Customers can change | Assumed |\n\
+             |---|---|---|---|\n";
+    page.extend(presets().iter().map(row));
     page
 }
 
 fn row(preset: &Preset) -> String {
     let values = values_of_preset(preset);
-    let columns = [
-        Evidence::Published,
-        Evidence::Measured,
-        Evidence::Fitted,
-        Evidence::Assumed,
-    ];
-    let cells = columns.map(|evidence| labels(&values, evidence));
+    let topics = values
+        .iter()
+        .filter(|value| value.is_assumed())
+        .map(|value| value.topic);
+    let assumed = topics
+        .sorted()
+        .map(|topic| topic.label())
+        .unique()
+        .join(", ");
 
-    let checked = match preset.checked() {
-        Some(checked) if checked.has_sources => checked.date.to_owned(),
-        Some(checked) => format!("{}; no source could be read", checked.date),
-        None => "never".to_owned(),
-    };
     format!(
-        "| `{}` | {} | {checked} |\n",
+        "| `{}` | {} | {} | {assumed} |\n",
         preset.name,
-        cells.join(" | ")
+        preset.about,
+        adjustable(&values)
     )
 }
 
-fn labels(values: &[SystemValue], evidence: Evidence) -> String {
-    let marked = values
+fn adjustable(values: &[SystemValue]) -> String {
+    let Some(list) = values
         .iter()
-        .filter(|value| value.evidence == Some(evidence));
-    let topics: BTreeSet<Topic> = marked.map(|value| value.topic).collect();
+        .find(|value| value.path.ends_with("limits.adjustable"))
+    else {
+        return "anything".to_owned();
+    };
 
-    // Topics that share a label are neighbors.
-    let mut labels: Vec<&str> = topics.into_iter().map(Topic::label).collect();
-    labels.dedup();
-    labels.join(", ")
+    let names = list.written.split('"').skip(1).step_by(2);
+    let labels = names
+        .map(|name| match name {
+            "ttl" => "TTL",
+            "caching" => "cache rules",
+            "purge" => "purges",
+            "reads" => "read consistency",
+            "writes" => "write consistency",
+            "interval" => "sync interval",
+            "bounds" => "staleness bounds",
+            "token" => "session tokens",
+            other => panic!("`{other}` needs a label"),
+        })
+        .join(", ");
+    if labels.is_empty() {
+        "no consistency settings".to_owned()
+    } else {
+        labels
+    }
 }

@@ -118,7 +118,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
             [variant.a]
             system = 'etcd'
             [variant.b]
-            system = 'consul'
+            system = 'zookeeper'
         "};
 
     let folder = Folder::with_small()
@@ -150,7 +150,7 @@ fn a_preset_lends_its_assumptions_but_not_its_question() {
 #[test]
 fn only_the_preset_of_the_store_lends_its_assumptions_and_those_of_its_bases() {
     let folder = Folder::empty();
-    let command = "run preset:consul --on etcd-serializable -q -o out --trials 2";
+    let command = "run preset:zookeeper --on etcd-serializable -q -o out --trials 2";
     folder.edgelag(command).run().exits(0);
 
     let manifest = folder.json("out/run.json");

@@ -429,7 +429,7 @@ fn fixes_of_preset(name: &str, more: &str) -> Fixes {
         {more}"})
 }
 
-/// Customers of Workers KV choose a TTL of at least 30 s. Those of Fastly's store choose nothing.
+/// Customers of Workers KV choose a TTL of at least 30 s. Some services have no settings.
 #[test]
 #[ignore = "slow"]
 fn customers_of_a_service_get_only_what_they_can_set() {
@@ -439,8 +439,8 @@ fn customers_of_a_service_get_only_what_they_can_set() {
     let at_minimum = fixes_of_preset("workers-kv", "namespace.kv.cache.edge.ttl = '30s'");
     assert_eq!(at_minimum.names(), ["Durable Objects"]);
 
-    let fastly = fixes_of_preset("fastly-kv", "");
-    assert!(fastly.names().is_empty() && fastly.json["results"].is_null());
+    let locked = fixes_of_preset("cdn-purge-fastly", "namespace.kv.limits.adjustable = []");
+    assert!(locked.names().is_empty() && locked.json["results"].is_null());
 }
 
 /// In both presets, the time in the upper tier counts, so no value is stale for much longer than
@@ -470,16 +470,32 @@ fn one_ttl_governs_both_tiers_of_a_service() {
     }
 }
 
-/// Vercel documents that such a read reflects the latest write. Shorter TTLs are tested too, but
-/// rank behind it.
+/// Shorter TTLs are tested too, but rank behind the bypass.
 #[test]
 #[ignore = "slow"]
 fn no_read_is_stale_if_it_bypasses_the_caches() {
     let fixes = Fixes::new(indoc! {"
-        extends = 'cards/vercel-blob.toml'
+        trials = 5
         duration = '20s'
-        namespace.kv.keys.count = 5
-        client.users.mix = { read = 0.95, write = 0.05 }"});
+        locations.edges = ['SJC', 'IAD', 'LHR', 'FRA', 'SIN', 'NRT']
+        client.users.at = 'edges'
+        client.users.per_location = true
+        client.users.arrivals.poisson = '50/s'
+        client.users.mix = { read = 0.95, write = 0.05 }
+        client.users.access.lognormal = { median = '1ms', sigma = 0.5 }
+
+        [namespace.kv]
+        keys = { count = 5, popularity.zipf = 0.99, size.constant = '100kB' }
+        limits = { min_ttl = '60s', adjustable = ['ttl', 'bypass'], source = 'its manual' }
+        replicas = ['IAD']
+        replication.stores = { ack = 'first', read = 'nearest' }
+        service.read.lognormal = { median = '20ms', sigma = 0.5 }
+        service.write.lognormal = { median = '40ms', sigma = 0.5 }
+        cache.edge.ttl = '30d'
+        cache.edge.negative = false
+        cache.edge.coalesce = false
+        cache.edge.purge.by = 'key'
+        cache.edge.purge.delay.uniform = { min = '1s', max = '59.5s' }"});
     assert_eq!(fixes.names()[0], "reads bypass the caches");
     assert!(fixes.value("reads bypass the caches", "stale_rate") == 0.0);
 }

@@ -5,7 +5,8 @@ use super::settings::Settings;
 use super::{Clock, Context, Feature, Scenarios, cache, client, fault, flow};
 
 const PRICE: &str = "reads.each_million = 1, writes = { each_million = 2, unit = '1kB' }, \
-    origin_requests = { each_million = 1, unit = '1kB' }, origin_bytes.each_gb = 1, \
+    origin_requests = { each_million = 1, unit = '1kB', double_if_strong = true }, \
+    origin_bytes.each_gb = 1, \
     egress.each_gb = 2, transfer.each_gb = 1, storage.each_gb = 1, machine_per_month = 10";
 
 pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> Part {
@@ -49,6 +50,8 @@ fn with_clients(name: &str, scenarios: &Scenarios, context: &Context) -> Part {
             Feature::Timeouts,
             context.rarity(50, set("write_timeout", timeout)),
         ),
+        context.rarity(15, set("restart_after", context.medium())),
+        context.rarity(5, set("access", context.short())),
         set("visibility", visibility(context)),
         context.rarity(40, set("price", fields(PRICE))),
     ]);

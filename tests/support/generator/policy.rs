@@ -30,10 +30,7 @@ pub fn single(context: &Context) -> Part {
 
 /// One copy of each key, at any of the replicas.
 pub fn single_per_key(_: &Context) -> Part {
-    all([
-        fields("replication.single.per_key = true"),
-        maybe(33, set("replication.single.durable", true)),
-    ])
+    fields("replication.single.per_key = true")
 }
 
 /// A quorum with any R and W.
@@ -195,10 +192,16 @@ fn fan_out(context: &Context, trees: &[u32]) -> Part {
     let lag = maybe(60, set("lag", lag(context)));
     let period = context.ticks(&[3, 10, 25, 35, 60, 200]);
 
+    // Only primary-backup has trees, and only it can pull on a write.
+    let on_write = maybe(
+        if trees.is_empty() { 0 } else { 30 },
+        set("pull_on_write", true),
+    );
+
     let mut kinds = vec![
         all([set("fan_out", "per-key"), lag.clone()]),
         all([set("fan_out", "log"), lag.clone()]),
-        set("fan_out.pull", period),
+        all([set("fan_out.pull", period), on_write]),
     ];
     if !trees.is_empty() {
         kinds.push(all([set("fan_out.tree", one_of(trees.to_vec())), lag]));
@@ -278,7 +281,7 @@ fn replaying_backups(context: &Context) -> Part {
     let waiting = [Mode::SemiSynchronous, Mode::Synchronous, Mode::Dynamic];
     let waits = all([
         set("mode", one_of(waiting.map(|mode| mode.part(context)))),
-        set("acknowledge", one_of(["received", "applied"])),
+        set("acknowledge", one_of(["received", "applied", "confirmed"])),
     ]);
     let promote_after = context.ticks(&[3, 10, 30, 50]);
 
@@ -315,7 +318,6 @@ pub fn primary_backup_with(context: &Context, modes: &[Mode], read_from: ReadFro
         set("read_from", read_from),
         fan_out(context, &[1, 2, 3]),
         context.feature(Feature::Failover, failover(context)),
-        context.rarity(15, set("lead_time", context.medium())),
     ]);
     set("replication.primary-backup", settings)
 }
@@ -331,6 +333,7 @@ fn failover(context: &Context) -> Part {
         promote_after,
         maybe(30, set("fence_after", context.ticks(&[0, 10, 40]))),
         maybe(30, set("wipes_backups", true)),
+        maybe(10, set("promote_locally", true)),
     ])
 }
 
@@ -381,7 +384,7 @@ impl Reads {
     fn part(self, context: &Context) -> Part {
         match self {
             Reads::Lease => "lease".into(),
-            Reads::Local => "local".into(),
+            Reads::Local => one_of(["local", "local", "secondary"]),
             Reads::ReadIndex => "read-index".into(),
             Reads::Log => "log".into(),
             Reads::Follower => "follower".into(),
@@ -408,6 +411,13 @@ pub fn consensus(context: &Context) -> Part {
     let uncommitted = all([
         consensus_with(context, &[Reads::Local]),
         set("replication.consensus.uncommitted_reads", true),
+        context.feature(
+            Feature::Failover,
+            set(
+                "replication.consensus.w",
+                one_of([Part::from(1), "majority".into()]),
+            ),
+        ),
     ]);
     let usual = instead(
         context.percent(Feature::ReplicaLags) / 2,
@@ -437,6 +447,7 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> Part {
         maybe(35, set("commit_notice", context.short())),
         maybe(35, set("commit_wait", context.short())),
         context.rarity(20, set("lease", context.medium())),
+        context.rarity(50, set("failback", context.medium())),
     ]);
     set("replication.consensus", settings)
 }

@@ -100,7 +100,7 @@ impl Quorum {
     ) -> Result<Quorum, ConfigError> {
         let replica_count = placement.count();
         spec.check_sloppy(replica_count)?;
-        let n = spec.resolve_n(replica_count)?;
+        let n = spec.resolve_n(placement)?;
         // Regions are sets of replicas, so this limit is checked before they are built.
         spec.check_replica_count(replica_count)?;
 
@@ -119,9 +119,16 @@ impl Quorum {
         let r = size_or_majority(spec.r)?;
         let w = size_or_majority(spec.w)?;
 
-        spec.check_combinations(r)?;
-        spec.check_hedge(r, regions.as_ref().map_or(n, Regions::smallest_size))?;
+        spec.check_combinations()?;
+        spec.check_hedge()?;
         spec.check_repair(n, replica_count)?;
+
+        // These are cluster-wide settings, which some consistency levels leave with nothing to do.
+        let has_spare_replica = r < regions.as_ref().map_or(n, Regions::smallest_size);
+        let read_repair = match spec.read_repair {
+            ReadRepair::Blocking if r == 1 => ReadRepair::None,
+            other => other,
+        };
 
         Ok(Quorum {
             pool: ReplicaPool {
@@ -135,10 +142,10 @@ impl Quorum {
             coordinator: ResolvedCoordinator::new(&spec.coordinator, placement, find_location)?,
             reads_to: spec.reads_to,
             writes_to: spec.writes_to,
-            read_repair: spec.read_repair,
+            read_repair,
             hints: spec.hints,
             anti_entropy: spec.anti_entropy.clone(),
-            hedge: spec.hedge,
+            hedge: if has_spare_replica { spec.hedge } else { None },
         })
     }
 

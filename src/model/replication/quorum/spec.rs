@@ -3,10 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use edgelag_base::ReplicaIx;
+
 use super::hints::HintsSpec;
 use crate::hedge_delay::HedgeAfter;
 use crate::replication::config::ConfigError;
 use crate::replication::contacts::ContactsSpec;
+use crate::replication::placement::Placement;
 use crate::replication::replica_set::ReplicaSet;
 
 /// Leaderless quorum replication with N, R and W.
@@ -150,7 +153,8 @@ impl QuorumSpec {
 
     /// Returns N, the number of copies of each key, after checking it against the number of
     /// replicas.
-    pub(super) fn resolve_n(&self, replica_count: u16) -> Result<u16, ConfigError> {
+    pub(super) fn resolve_n(&self, placement: &Placement) -> Result<u16, ConfigError> {
+        let replica_count = placement.count();
         let n = self.n.unwrap_or(replica_count);
 
         if self.sloppy && !(1..replica_count).contains(&n) {
@@ -168,10 +172,13 @@ impl QuorumSpec {
         }
 
         if n < replica_count && self.is_regional() {
+            let nodes = placement
+                .replicas_at(placement.location_of(ReplicaIx(0)))
+                .count();
             let problem = format!(
-                "`scope` needs a copy on each replica, but the namespace has {replica_count} replicas; \
-                 for {n} copies on {replica_count} nodes, list {n} replicas and set machines = {}",
-                replica_count.div_ceil(n)
+                "`scope` needs a copy on each replica, so remove `n`; for {n} copies per data \
+                 center, list {n} replicas and set machines = {} in each",
+                nodes.div_ceil(n.into())
             );
             return Err(ConfigError::new("n", problem));
         }
@@ -220,13 +227,7 @@ impl QuorumSpec {
     }
 
     /// Checks for options that contradict each other, or have no effect without another one.
-    pub(super) fn check_combinations(&self, r: u16) -> Result<(), ConfigError> {
-        if self.read_repair == ReadRepair::Blocking && r == 1 {
-            let problem = "blocking read repair has no effect with R = 1; set `r` to 2 or more, \
-                           or remove `read_repair`";
-            return Err(ConfigError::new("read_repair", problem));
-        }
-
+    pub(super) fn check_combinations(&self) -> Result<(), ConfigError> {
         if self.sloppy && self.hints.is_none() {
             let problem = "a sloppy quorum needs hinted handoff; add `hints = {}`";
             return Err(ConfigError::new("sloppy", problem));
@@ -252,16 +253,14 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// Checks hedged reads. `readable_count` is the smallest number of replicas that a read can
-    /// ask.
-    pub(super) fn check_hedge(&self, r: u16, readable_count: u16) -> Result<(), ConfigError> {
+    pub(super) fn check_hedge(&self) -> Result<(), ConfigError> {
         let Some(hedge) = self.hedge else {
             return Ok(());
         };
 
-        if self.reads_to == ReadsTo::All || r >= readable_count {
+        if self.reads_to == ReadsTo::All {
             let problem = "`hedge` needs another replica to ask: set `reads_to` to \"nearest\" or \
-                           \"random\", and `r` below the number of replicas";
+                           \"random\"";
             return Err(ConfigError::new("hedge", problem));
         }
 

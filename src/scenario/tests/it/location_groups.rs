@@ -139,16 +139,7 @@ fn each_mistake_in_locations_gets_one_error() {
 /// name them.
 #[test]
 fn copies_at_each_edge_follow_the_workload() {
-    for system in [
-        "cloudfront-kvs",
-        "gcore-fastedge",
-        "quicksilver",
-        "quicksilver-v2",
-        "workers-kv-instant",
-        "vercel-edge-config",
-        "turso-embedded",
-        "corrosion",
-    ] {
+    for system in ["workers-kv-instant", "vercel-edge-config", "turso-embedded"] {
         for (edges, at) in [
             ("locations.edges = { top = 40 }", "'edges'"),
             ("", "['FRA', 'CPT']"),
@@ -174,16 +165,6 @@ fn copies_at_each_edge_follow_the_workload() {
 /// The default locations of the presets are those of their published results.
 #[test]
 fn presets_keep_their_own_edges() {
-    let expected = [
-        "aws:us-east-1",
-        "SJC",
-        "IAD",
-        "LHR",
-        "FRA",
-        "SIN",
-        "NRT",
-        "GRU",
-        "SYD",
-    ];
-    assert_eq!(replicas(&cards::workload("cloudfront-kvs")), expected);
+    let expected = ["IAD", "SJC", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"];
+    assert_eq!(replicas(&cards::workload("vercel-edge-config")), expected);
 }

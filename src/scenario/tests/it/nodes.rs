@@ -74,22 +74,17 @@ fn nodes_are_a_zone_apart_and_equally_near_everything_else() {
             Duration::from_nanos(1_550_000)
         );
         for node in ["FRA.1", "FRA.2", "Frankfurt.3"] {
-            assert_eq!(round_trip("FRA", node), round_trip("FRA", "FRA"));
+            assert_eq!(round_trip("FRA", node), round_trip("FRA.1", node));
             assert_eq!(round_trip("AMS.2", node), round_trip("AMS", "FRA"));
         }
     }
 }
 
-/// Each node coordinates its own writes, so they take the 0.1 ms within a location.
 #[test]
-fn further_nodes_do_not_move_the_store_away_from_its_clients() {
-    for replicas in ["['FRA']", "{ FRA = 3 }"] {
-        let text = scenario(
-            replicas,
-            "quorum = { r = 1, w = 1 }",
-            "network.jitter = '0s'",
-        );
-        assert_write_millis(&text, 0.1);
+fn clients_are_in_the_zone_of_the_first_node() {
+    for (primary, expected) in [("FRA.1", 0.0), ("FRA.3", 1.55)] {
+        let policy = format!("primary-backup.primary = '{primary}'");
+        assert_write_millis(&scenario("{ FRA = 3 }", &policy, CONSTANT), expected);
     }
 }
 
@@ -121,7 +116,9 @@ fn a_location_in_a_list_of_roles_means_all_its_nodes() {
 fn each_location_is_a_region_of_a_quorum() {
     let text = |scope| {
         let policy = format!("quorum = {{ r = 2, w = 2, scope = '{scope}' }}");
-        scenario(FIVE_NODES, &policy, CONSTANT)
+        // Without this link, the latency would depend on the coordinator's zone.
+        let link = "network.link = [{ legs = { request = '0s', response = '0s' } }]";
+        scenario(FIVE_NODES, &policy, &format!("{CONSTANT}\n{link}"))
     };
     assert_write_millis(&text("local"), 1.55);
 

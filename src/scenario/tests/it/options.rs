@@ -128,20 +128,24 @@ fn a_key_cannot_be_varied_twice_however_it_is_written() {
     assert_eq!(on_preset("workers-kv", &tiers).cases.len(), 4);
 }
 
-fn allows_ttl(preset: &str, ttl: &str) -> bool {
-    let scenario = on_preset(preset, &[Setting::from_set(format!("ttl={ttl}"))]);
+fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
+    let settings = [
+        Setting::from_set(format!("namespace.kv.limits.adjustable={adjustable}")),
+        Setting::from_set(format!("ttl={ttl}")),
+    ];
+    let scenario = on_preset("workers-kv", &settings);
     !scenario
         .warnings()
         .join("\n")
         .contains("system limit violated")
 }
 
-/// Vercel Blob has a minimum TTL of 60 s, but its reads can bypass the cache.
+/// A service with a minimum TTL may still let reads bypass the cache.
 #[test]
 fn a_bypass_is_no_ttl_below_the_minimum() {
-    assert!(allows_ttl("vercel-blob", "0s"));
-    assert!(!allows_ttl("vercel-blob", "1s"));
-    assert!(!allows_ttl("workers-kv", "0s"));
+    assert!(allows_ttl("['ttl', 'bypass']", "0s"));
+    assert!(!allows_ttl("['ttl', 'bypass']", "1s"));
+    assert!(!allows_ttl("['ttl']", "0s"));
 }
 
 #[test]
@@ -250,12 +254,14 @@ fn leaders_nodes_and_quorums_move_with_the_replicas() {
     );
 
     // A node keeps its role, and a location of witnesses takes the last location.
-    let foundationdb = on_preset("foundationdb", &[regions("SYD,GRU")]);
-    assert_eq!(
-        replication(&foundationdb, "consensus.witnesses"),
-        r#"["SYD.2"]"#
-    );
-    let witness = on_preset("dynamodb-mrsc-witness", &[regions("SYD,GRU,JNB")]);
+    let witness_node = indoc! {"
+        namespace.kv.keys.count = 10
+        namespace.kv.replicas = { IAD = 2, SJC = 1 }
+        namespace.kv.replication.consensus.witnesses = ['IAD.2']
+        client.users = { at = 'IAD', reads = '9/s', writes = '1/s' }"};
+    let moved = loaded(witness_node, &[regions("SYD,GRU")]).unwrap();
+    assert_eq!(replication(&moved, "consensus.witnesses"), r#"["SYD.2"]"#);
+    let witness = on_preset("spanner", &[regions("SYD,GRU,JNB")]);
     assert_eq!(replication(&witness, "consensus.witnesses"), r#"["JNB"]"#);
 
     // Service times that are given by location.

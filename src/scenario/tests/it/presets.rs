@@ -94,30 +94,15 @@ const SYSTEMS: &[(&str, &[&str])] = &[
         &["postgres-async", "postgres-sync", "postgres-failover"],
     ),
     ("MySQL, MariaDB", &["mysql-replicas"]),
-    ("Aurora", &["aurora-global"]),
     ("MongoDB", &["mongodb-majority", "mongodb-nearest"]),
     ("Redis, Valkey", &["redis-replicas", "elasticache-global"]),
-    ("S3", &["s3-replication"]),
-    ("Fastly KV", &["fastly-kv"]),
-    ("Alibaba ESA", &["alibaba-esa"]),
     ("Global Config", &["vercel-edge-config"]),
-    ("CloudFront KVS", &["cloudfront-kvs"]),
-    ("Gcore", &["gcore-fastedge"]),
-    ("Quicksilver", &["quicksilver", "quicksilver-v2"]),
-    ("Netlify", &["netlify-blobs", "netlify-blobs-strong"]),
-    ("Vercel Blob", &["vercel-blob"]),
-    ("DynamoDB", &["dynamodb", "dynamodb-gsi"]),
+    ("DynamoDB", &["dynamodb"]),
     ("DynamoDB MREC", &["dynamodb-mrec"]),
-    ("DynamoDB, DAX", &["dynamodb-dax"]),
-    ("DynamoDB MRSC", &["dynamodb-mrsc", "dynamodb-mrsc-witness"]),
+    ("DynamoDB MRSC", &["dynamodb-mrsc"]),
     (
-        "Cosmos strong, bounded, session, eventual",
-        &[
-            "cosmos-strong",
-            "cosmos-bounded",
-            "cosmos-session",
-            "cosmos-eventual",
-        ],
+        "Cosmos strong, session, eventual",
+        &["cosmos-strong", "cosmos-session", "cosmos-eventual"],
     ),
     (
         "Cassandra",
@@ -127,29 +112,19 @@ const SYSTEMS: &[(&str, &[&str])] = &[
             "cassandra-one",
         ],
     ),
-    ("Riak", &["riak", "dynamo-quorum"]),
-    ("Deno KV", &["deno-kv", "deno-kv-strong"]),
-    ("LiteFS", &["litefs"]),
+    ("Dynamo", &["dynamo-quorum"]),
     ("Turso", &["turso-embedded"]),
     ("D1", &["d1-replicas"]),
-    ("Corrosion", &["corrosion"]),
     ("Spanner", &["spanner", "spanner-stale"]),
     (
         "Cockroach",
         &["cockroachdb", "cockroachdb-follower", "cockroachdb-global"],
     ),
     ("YugabyteDB", &["yugabytedb-follower"]),
-    ("FoundationDB", &["foundationdb"]),
-    ("Redis Active-Active", &["redis-active-active"]),
     ("etcd", &["etcd", "etcd-serializable"]),
-    ("Consul", &["consul", "consul-consistent", "consul-stale"]),
     ("ZooKeeper", &["zookeeper", "zookeeper-sync"]),
-    ("memcache", &["fb-memcache"]),
-    ("TAO", &["tao", "primary-backup"]),
-    (
-        "CDN purge",
-        &["cdn-purge", "cdn-purge-fastly", "cdn-shield-fastly"],
-    ),
+    ("Primary-backup", &["primary-backup"]),
+    ("CDN purge", &["cdn-purge", "cdn-purge-fastly"]),
     ("DNS", &["dns"]),
 ];
 
@@ -181,15 +156,12 @@ fn every_system_has_a_preset() {
 #[ignore = "slow"]
 fn writes_are_visible_everywhere_within_published_limits() {
     let limits = [
-        // 60 s for cached copies, source [1] of each preset. Fetches in progress add a moment.
-        ("netlify-blobs", 60.5),
-        ("vercel-blob", 60.5),
+        // 60 s for cached copies. Fetches in progress add a moment.
         ("workers-kv", 61.0),
         // "Up to 10 seconds" (Vercel).
         ("vercel-edge-config", 10.0),
-        // A syncInterval of 60 s plus network delay; 300 s (Alibaba ESA, and the TTL in dns).
+        // A syncInterval of 60 s plus network delay; 300 s (the TTL in dns).
         ("turso-embedded", 60.5),
-        ("alibaba-esa", 300.5),
         ("dns", 300.5),
     ];
 
@@ -209,21 +181,12 @@ fn writes_are_visible_everywhere_within_published_limits() {
 #[ignore = "slow"]
 fn most_writes_are_visible_within_typical_times() {
     let usual = [
-        // "Usually within 1 second"; "within seconds", earlier 20 s.
+        // "Usually within 1 second".
         ("dynamodb-mrec", 1.0, 0.8),
-        ("alibaba-esa", 20.0, 0.98),
-        // "Typically less than a second"; "usually less than one second".
-        ("aurora-global", 1.0, 0.95),
+        // "Typically less than a second".
         ("elasticache-global", 1.0, 0.95),
-        ("dynamodb-dax", 1.0, 0.95),
-        // Typically "1 to 2 seconds" (Gcore), and "less than 5 s" (Deno).
-        ("gcore-fastedge", 2.0, 0.95),
-        ("deno-kv", 5.0, 0.95),
         // "We commonly expect sub-second replication lag" (GitHub).
         ("mysql-replicas", 1.0, 0.95),
-        // "Seconds".
-        ("corrosion", 5.0, 0.99),
-        ("quicksilver", 5.0, 0.99),
     ];
 
     for (name, after, least) in usual {
@@ -252,8 +215,14 @@ fn seen(found: &Finding, after: f64) -> f64 {
 /// for 99.8%. These shares of 15,000 writes at two replicas must have arrived by then, and few
 /// more.
 #[test]
-fn tao_lags_as_published() {
-    let found = show("tao", &[]);
+fn primary_backup_lags_as_published() {
+    let settings = [
+        "trials=5",
+        "locations.edges=['SJC', 'FRA']",
+        "namespace.kv.replicas=['IAD', 'SJC', 'FRA']",
+        "client.users.mix={ read = 0.998, write = 0.002 }",
+    ];
+    let found = show("primary-backup", &settings);
     for (after, share, most) in [(1.0, 0.85, 0.88), (3.0, 0.99, 0.993), (10.0, 0.998, 0.9995)] {
         let seen = seen(&found, after);
         let error = 4.0 * (share * (1.0 - share) / 15_000.0_f64).sqrt();
@@ -281,22 +250,11 @@ fn the_outage_reproduces_the_published_failure_rate() {
 #[ignore = "slow"]
 fn read_latencies_match_published_limits() {
     let limits = [
-        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms; 90% within 1 ms, 99.9% within 7 ms.
+        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms.
         ("vercel-edge-config", "p50", 1.0),
         ("vercel-edge-config", "p99", 15.0),
         ("cosmos-session", "p50", 4.0),
         ("cosmos-session", "p99", 10.0),
-        ("quicksilver-v2", "p90", 1.0),
-        ("quicksilver-v2", "p99.9", 7.0),
-        ("fastly-kv", "p50", 1.0),
-        ("gcore-fastedge", "p50", 1.0),
-        ("redis-active-active", "p50", 1.0),
-        // "Microseconds". Measured: 7.2 and 5.6 ms at p50 (Consul).
-        ("dynamodb-dax", "p50", 1.0),
-        ("consul", "p50", 7.2),
-        ("consul-stale", "p50", 5.6),
-        // Up to 300 ms for reads that are not local.
-        ("fastly-kv", "p99.9", 300.0),
     ];
 
     for (name, stat, limit) in limits {
@@ -306,26 +264,6 @@ fn read_latencies_match_published_limits() {
             "{name} {stat}: {latency} ms, of at most {limit} ms"
         );
     }
-}
-
-fn stale_share(name: &str, settings: &[&str]) -> f64 {
-    show(name, settings).read("stale_rate", "rate").value
-}
-
-/// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard
-/// purges leave fewest reads stale.
-#[test]
-#[ignore = "slow"]
-fn a_shield_that_revalidates_keeps_old_content_alive() {
-    let not_at_shield = "namespace.kv.cache.upper.stale_while_revalidate='off'";
-    let both = stale_share("cdn-shield-fastly", &["trials=1"]);
-    let advised = stale_share("cdn-shield-fastly", &["trials=1", not_at_shield]);
-    let hard = stale_share("cdn-purge-fastly", &["trials=1"]);
-
-    assert!(
-        both > 2.0 * advised && advised > 5.0 * hard,
-        "{both}, {advised}, {hard}"
-    );
 }
 
 /// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average
@@ -346,7 +284,7 @@ fn purge_times_match_published_values() {
 #[test]
 #[ignore = "slow"]
 fn tokens_keep_sessions() {
-    for name in ["cosmos-session", "litefs", "d1-replicas", "zookeeper"] {
+    for name in ["cosmos-session", "d1-replicas", "zookeeper"] {
         let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
         for guarantee in ["read_your_writes_violations", "monotonic_reads_violations"] {
             assert_eq!(

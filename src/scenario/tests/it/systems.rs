@@ -90,8 +90,8 @@ fn variants_sweeps_and_flags_compare_the_same_systems() {
     }
 
     let replaced = format!(
-        "{}[sweep]\nsystem = ['riak', 'dns']",
-        with_store("system = 'tao'")
+        "{}[sweep]\nsystem = ['dynamo-quorum', 'dns']",
+        with_store("system = 'primary-backup'")
     );
     assert_eq!(
         texts(&replaced, &[Setting::on(&["etcd", "workers-kv"])]),
@@ -132,8 +132,12 @@ fn namespaces_can_have_different_systems() {
         error.contains("namespace.flags.system, namespace.settings.system"),
         "{error}"
     );
-    let varied = loaded(&text, &[Setting::vary("settings.system=etcd,riak")]).unwrap();
-    assert_eq!(labels(&varied), ["etcd", "riak"]);
+    let varied = loaded(
+        &text,
+        &[Setting::vary("settings.system=etcd,dynamo-quorum")],
+    )
+    .unwrap();
+    assert_eq!(labels(&varied), ["etcd", "dynamo-quorum"]);
 }
 
 /// The system is the lowest layer, even if a later layer names it.
@@ -183,8 +187,8 @@ fn wrong_systems_are_reported() {
         ("replication = 'quorum'", &["etcd"]),
         ("replication = 'quorum'", &["cassandra-one"]),
         (
-            "replicas = ['Tokyo', 'Paris', 'London']",
-            &["etcd", "spanner"],
+            "replication.consensus.reads = 'log'",
+            &["etcd", "zookeeper"],
         ),
         ("cache.edge.ttl = '90s'", &["workers-kv", "etcd"]),
     ] {
@@ -252,13 +256,13 @@ fn the_advice_on_the_upper_ttl_removes_the_warning() {
 
 #[test]
 fn notes_on_regions_are_not_repeated() {
-    let systems = Setting::on(&["workers-kv", "dynamodb-mrec", "deno-kv-strong"]);
+    let systems = Setting::on(&["workers-kv", "dynamodb-mrec", "durable-objects"]);
     let notes = loaded(SHOP, &[regions("FRA,NRT,IAD"), systems])
         .unwrap()
         .notes;
     assert_eq!(
         notes[0],
-        "in `workers-kv`, `deno-kv-strong`, the vendor chooses the regions, so yours are hypothetical"
+        "in `workers-kv`, `durable-objects`, the vendor chooses the regions, so yours are hypothetical"
     );
 }
 

@@ -135,6 +135,7 @@ impl GroupReads<'_> {
                 key,
                 outcome.snapshot,
                 outcome.is_from_leader,
+                None,
                 WEIGHT,
             );
         }

@@ -29,7 +29,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Makes a replica the leader.
-    fn take_over(&mut self, leader: ReplicaIx) {
+    pub(super) fn take_over(&mut self, leader: ReplicaIx) {
         let inherited = self.group.inherit(self.context, leader);
         self.store_missed(leader, &inherited);
         self.note_change(leader, ReplicaChange::Leads);
@@ -65,6 +65,8 @@ impl ReplicaGroup<'_> {
         } else if !self.membership.leadership.is_electing() {
             self.begin_election(context, leader, rules);
         }
+
+        self.review_failback(context);
     }
 
     /// Schedules the end of an election. Does nothing if no replica can lead.
@@ -142,7 +144,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// Whether a replica is up, is not cut off, and reaches a majority if it needs one.
-    fn can_lead(&self, context: &Context, replica: ReplicaIx) -> bool {
+    pub(super) fn can_lead(&self, context: &Context, replica: ReplicaIx) -> bool {
         let status = &self.membership[replica];
         status.is_up() && status.cut_off_since().is_none() && !self.lacks_majority(context, replica)
     }

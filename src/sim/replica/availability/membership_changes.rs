@@ -20,6 +20,12 @@ impl ReplicaHandler<'_, '_> {
             MembershipChange::Down(replica) => self.begin_outage(replica),
             MembershipChange::Detected(replica) => self.detect_outage(replica),
             MembershipChange::Up(replica) => self.end_outage(replica),
+            MembershipChange::Restarts(replica) => {
+                if self.group.membership[replica].take_restart(self.context.now()) {
+                    self.end_outage(replica);
+                }
+            }
+            MembershipChange::FailbackDue => self.advance_failback(),
             MembershipChange::CopiesData { replica, loss } => {
                 if self.group.membership[replica].is_rebuilding(loss) {
                     self.group.begin_rebuild(self.context, replica);
@@ -50,6 +56,7 @@ impl ReplicaHandler<'_, '_> {
             } => self.complete_election(candidate, election),
         }
 
+        self.group.review_failback(self.context);
         self.deliver_held_back();
     }
 

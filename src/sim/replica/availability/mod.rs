@@ -8,6 +8,7 @@
 
 pub(crate) mod catch_up;
 pub(crate) mod election;
+mod failback;
 pub(crate) mod membership_changes;
 pub(crate) mod outages;
 pub(crate) mod promotion;

@@ -2,7 +2,7 @@
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::conflicts::ClockFault;
-use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment};
+use edgelag_model::faults::{Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule};
 
 use crate::context::Context;
 use crate::event::{FaultPhase, MembershipChange};
@@ -13,7 +13,7 @@ impl ReplicaHandler<'_, '_> {
     /// Applies a phase of a fault that began at `since`.
     pub(crate) fn apply_fault(&mut self, fault: &Fault, since: Time, phase: FaultPhase) {
         let effect = &fault.effect;
-        let loses_disk = effect.loses_disk() && !self.group.spec.policy.survives_lost_disks();
+        let loses_disk = effect.loses_disk() && self.group.spec.restart_after.is_none();
         match effect {
             FaultEffect::Link { ends, impairment } => {
                 self.change_links(ends, *impairment, phase);
@@ -34,7 +34,13 @@ impl ReplicaHandler<'_, '_> {
             }
             FaultEffect::Replicas { namespaces, at, .. } => {
                 if namespaces.contains(&self.group.index) {
-                    self.change_replicas_at(at, phase, loses_disk);
+                    match self.group.spec.restart_after {
+                        // A fault without timing describes a lasting state, not a crash.
+                        Some(delay) if !matches!(fault.schedule, Schedule::Always) => {
+                            self.change_managed_replicas(at, phase, since + delay);
+                        }
+                        _ => self.change_replicas_at(at, phase, loses_disk),
+                    }
                 }
             }
             FaultEffect::Clock { at, ahead, drift } => {
@@ -96,6 +102,34 @@ impl ReplicaHandler<'_, '_> {
         for replica in self.replicas_by_name() {
             if at.contains(&placement.at[replica]) {
                 self.change_replica(replica, phase, loses_disk);
+            }
+        }
+    }
+
+    /// Takes replicas down until their fault ends or they `restart`, whichever comes first.
+    fn change_managed_replicas(&mut self, at: &[LocationIx], phase: FaultPhase, restart: Time) {
+        let now = self.context.now();
+        for replica in self.replicas_by_name() {
+            if !at.contains(&self.group.placement.at[replica]) {
+                continue;
+            }
+
+            let applies = match phase {
+                FaultPhase::Begins if restart <= now => false,
+                FaultPhase::Begins => {
+                    self.group.membership[replica].plan_restart(restart);
+                    self.group.schedule_change(
+                        self.context,
+                        restart.since(now),
+                        MembershipChange::Restarts(replica),
+                    );
+                    true
+                }
+                FaultPhase::Detected => now < restart,
+                FaultPhase::Ends => self.group.membership[replica].take_restart(restart),
+            };
+            if applies {
+                self.apply_membership_change(phase.change_of(replica));
             }
         }
     }

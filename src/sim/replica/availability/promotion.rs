@@ -56,13 +56,14 @@ impl ReplicaGroup<'_> {
         context: &Context,
         primary: ReplicaIx,
     ) -> Option<ReplicaIx> {
+        let electable = self.spec.policy.election()?.electable;
         let is_primary_up = self.membership[primary].is_up();
         let is_cut_off = |backup: ReplicaIx| self.membership[backup].cut_off_since().is_some();
 
         self.spec.placement.nearest[self.placement.at[primary]]
             .iter()
             .copied()
-            .filter(|&backup| self.membership[backup].is_up())
+            .filter(|&backup| electable.contains(backup) && self.membership[backup].is_up())
             .filter(|&backup| self.terms.knows_leader(self.placement.at[backup]))
             .filter(|&backup| {
                 !is_primary_up || (!is_cut_off(backup) && !self.reaches(context, backup, primary))

@@ -89,7 +89,7 @@ impl ReplicaGroup<'_> {
         let mut inherited = self.missing_from(leader, &sources);
 
         let election = self.spec.policy.election();
-        if election.is_some_and(|rules| !rules.is_promotion()) {
+        if election.is_some_and(|rules| !rules.can_lose_writes()) {
             let mut logged = std::mem::take(&mut self.membership.only_in_logs);
             for other in self.placement.replicas() {
                 if !sources.contains(&other) {

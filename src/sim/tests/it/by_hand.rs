@@ -565,8 +565,7 @@ fn a_deleted_value_returns_if_its_tombstone_expires_before_the_repair() {
 /// primary is in a, and the replica in b answers after a round trip.
 #[test]
 fn a_write_commits_at_its_commit_time_wherever_the_replicas_are() {
-    let policy =
-        "replication.primary-backup = { primary = 'a', mode = 'synchronous', lead_time = '800ms' }";
+    let policy = "replication.consensus = { leader = 'a', commit_wait = '800ms' }";
     for (rtt, expected) in [("20ms", 800), ("500ms", 800), ("900ms", 900)] {
         let operations = [set(10.0, "a", "x")];
 

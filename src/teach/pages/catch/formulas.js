@@ -6,13 +6,12 @@
 // INFOCOM 2003).
 
 import { CityCache } from "./cache.js";
-import { STORED } from "./trial.js";
 
 /** λ: reads per second in each city. */
 const READ_RATE = 1;
 
-/** The positions of the sliders, in seconds. */
-export const TTLS = STORED.yours.map(({ ttl }) => ttl);
+/** The positions of the slider, in seconds. */
+export const TTLS = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
 /** The share of readers who see the dog `time` seconds after the change. */
 export function shareOfDogs(time, ttl) {

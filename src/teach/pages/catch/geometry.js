@@ -1,4 +1,4 @@
-// Numbers, points `[x, y]`, and boxes `{ left, top, right, bottom }`.
+// Numbers and points `[x, y]`.
 
 export function clamp(value, low, high) {
   return Math.min(Math.max(value, low), high);
@@ -54,13 +54,4 @@ export function crossesLine(a, b, points) {
     if (sideOf(a, b, c) !== sideOf(a, b, d) && sideOf(c, d, a) !== sideOf(c, d, b)) return true;
   }
   return false;
-}
-
-export function boxAround(point, radius) {
-  const [x, y] = point;
-  return { left: x - radius, top: y - radius, right: x + radius, bottom: y + radius };
-}
-
-export function boxesOverlap(a, b) {
-  return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }

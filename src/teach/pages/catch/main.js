@@ -3,13 +3,7 @@
 
 import { byId, dropFocus, h } from "../common/dom.js";
 import { codeOf, drawingOf } from "./drawing.js";
-import {
-  CACHE_LESSONS,
-  HAS_PLAYGROUND,
-  LINKS,
-  addPlaygroundLink,
-  showDeeperLessons,
-} from "./links.js";
+import { HAS_PLAYGROUND, LINKS, addPlaygroundLink, showDeeperLessons } from "./links.js";
 import { buildMap, clearMap, layOutMap } from "./map.js";
 import { listenForSkips, stopMotion } from "./motion.js";
 import { playAsk, playChange } from "./scenes/ask.js";
@@ -21,7 +15,6 @@ import { playKeep } from "./scenes/keep.js";
 import { playHeal } from "./scenes/heal.js";
 import { playRain } from "./scenes/rain.js";
 import { playWhy } from "./scenes/why.js";
-import { playYou } from "./scenes/you.js";
 import { simulation } from "./simulation.js";
 import { player, watchInputDevice } from "./stage.js";
 
@@ -53,7 +46,6 @@ const SCENES = {
   },
   cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
   heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["11-partition"] },
-  you: { title: "What you built", view: "field", play: playYou, lessons: CACHE_LESSONS },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };
 

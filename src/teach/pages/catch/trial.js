@@ -4,7 +4,7 @@
 import { CityCache } from "./cache.js";
 
 /** Results of the engine. tests/it/game/stored.rs writes them. */
-export const STORED = JSON.parse(document.getElementById("stored").textContent);
+const STORED = JSON.parse(document.getElementById("stored").textContent);
 
 /** The time to live in the trial, in seconds. */
 export const MINUTE = 60;

@@ -128,7 +128,7 @@ fn storage_of_dynamodb_is_billed_in_each_region() {
 }
 
 /// Cosmos DB with autoscale: 0.012 USD an hour for 100 request units per second, so 0.0333 USD for
-/// a million units. A read of 1 kB takes one unit, or two with bounded staleness: 25.92 × 0.0333 =
+/// a million units. A read of 1 kB takes one unit, or two at the strong level: 25.92 × 0.0333 =
 /// 0.863 and 25.92 × 0.0667 = 1.729. A write takes 11 units in each region: 2.592 × 0.3667 = 0.950
 /// in one, 2.851 in three.
 #[test]
@@ -138,10 +138,10 @@ fn the_bill_of_cosmos_db_follows_the_load() {
         "cosmos-eventual",
         "azure:eastus",
         keys,
-        &[("origin_requests", 0.863), ("writes", 0.950)],
+        &[("origin_requests", 0.863), ("writes", 2.851)],
     );
     assert_costs(
-        "cosmos-bounded",
+        "cosmos-strong",
         "azure:eastus",
         keys,
         &[("origin_requests", 1.729), ("writes", 2.851)],
@@ -152,5 +152,5 @@ fn the_bill_of_cosmos_db_follows_the_load() {
 #[test]
 fn storage_of_cosmos_db_is_billed_in_each_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";
-    assert_costs("cosmos-bounded", "azure:eastus", keys, &[("storage", 0.75)]);
+    assert_costs("cosmos-strong", "azure:eastus", keys, &[("storage", 0.75)]);
 }

@@ -129,17 +129,44 @@ fn quorum_n_r_w() {
     assert_explanations_hold(&text("quorum-n-r-w"), &[], 3);
 }
 
-/// From a minute before the outage to its end, for all seventeen policies. The six strongly
-/// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
+/// A few keys that change often.
+const BUSY_KEYS: &str = r#"
+warmup = "190s"
+duration = "255s"
+seed = 23
+
+[namespace.kv]
+keys = { count = 300, popularity.zipf = 0.9, existing = 1, size = "200B" }
+timeout = "2s"
+
+[client.users]
+at = ["SJC", "IAD", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"]
+reads = "114/s"
+updates = "6/s"
+access.lognormal = { median = "2ms", sigma = 0.5 }
+sessions = { users = 80, route_change = "2%" }
+"#;
+
+/// The last six systems are strongly consistent, so they have no stale reads.
 #[test]
 #[ignore = "slow"]
-fn seventeen_systems() {
-    let settings = ["warmup=190s", "duration=255s"];
-    assert_explanations_hold(
-        include_str!("../../../../../tests/it/game/stores.toml"),
-        &settings,
-        10,
-    );
+fn presets_of_each_kind() {
+    let systems = "sweep.system=['workers-kv', 'cdn-purge-fastly', 'vercel-edge-config', \
+                   'turso-embedded', 'primary-backup', 'cosmos-session', 'dynamodb-mrec', \
+                   'cockroachdb-follower', 'cosmos-strong', 'dynamo-quorum', 'dynamodb-mrsc', \
+                   'etcd', 'spanner', 'cockroachdb']";
+    assert_explanations_hold(BUSY_KEYS, &[systems], 8);
+}
+
+#[test]
+#[ignore = "slow"]
+fn gossip() {
+    let settings = [
+        "namespace.kv.replicas=['SJC', 'IAD', 'LHR', 'FRA', 'SIN', 'NRT', 'GRU', 'SYD']",
+        "namespace.kv.replication.gossip={ every = '500ms', fan_out = 3, direction = 'both' }",
+        "namespace.kv.conflicts.hybrid-clock.skew.normal='1ms'",
+    ];
+    assert_explanations_hold(BUSY_KEYS, &settings, 1);
 }
 
 /// The rows of a history. Writes end with the response to their client or with their commit.

@@ -25,24 +25,13 @@ fn strongly_consistent_presets_are_never_stale() {
         "spanner",
         "cockroachdb",
         "cockroachdb-global",
-        "foundationdb",
         "dynamodb-mrsc",
-        "dynamodb-mrsc-witness",
-        "deno-kv-strong",
         "cosmos-strong",
-        "riak",
         "dynamo-quorum",
-        "netlify-blobs-strong",
-        "consul",
-        "consul-consistent",
     ];
 
     for name in strong {
-        // The quorums of Riak are sloppy, so it promises nothing during outages.
-        let outages = match name {
-            "riak" => String::new(),
-            _ => outages_in_turn(name),
-        };
+        let outages = outages_in_turn(name);
         let outages = format!("fault={{ {outages} }}");
 
         let found = show(name, &["trials=2", "warmup=2s", "duration=32s", &outages]);
@@ -59,11 +48,9 @@ fn weakly_consistent_presets_are_stale() {
         "zookeeper",
         "spanner-stale",
         "cockroachdb-follower",
-        "deno-kv",
         "cassandra-one",
         "yugabytedb-follower",
         "mysql-replicas",
-        "aurora-global",
         "elasticache-global",
     ] {
         let found = show(name, &["trials=2", "warmup=20s", "duration=50s"]);

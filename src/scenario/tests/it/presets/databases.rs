@@ -35,20 +35,11 @@ fn eventual_reads_of_cosmos_db_can_be_stale_within_a_region() {
     assert!(stale > 0.0 && stale <= 0.25, "{stale}");
 }
 
-/// The same page: with bounded staleness a read asks two of the four, so one of them has the write.
-#[test]
-fn bounded_reads_of_cosmos_db_are_fresh_in_the_write_region() {
-    let settings = ["trials=2", "client.users.at='azure:eastus'", READ_BACK];
-    let found = show("cosmos-bounded", &settings);
-
-    assert_eq!(found.missed_own_writes().value, 0.0);
-}
-
 /// The same page: reads take 4 ms or less at p50. That is the time of the service, so it stays when
 /// the clients are replaced. The median of 6,000 reads has a standard error of 0.03 ms.
 #[test]
 fn reads_of_cosmos_db_take_their_time_under_any_workload() {
-    for level in ["eventual", "session", "bounded", "strong"] {
+    for level in ["eventual", "session", "strong"] {
         let found = under_other_workload(&format!("cosmos-{level}"), "azure:eastus");
 
         let millis = 1e3 * found.read("latency", "p50").value;
@@ -64,16 +55,6 @@ fn the_textbook_backups_lag_under_any_workload() {
 
     let seconds = found.read("staleness", "p50").value;
     assert!((0.4..0.7).contains(&seconds), "{seconds} s");
-}
-
-/// HashiCorp: stale reads are "generally consistent to within 50 milliseconds of the leader". This
-/// is the time after which Raft tells idle followers of a commit. The network adds about 1 ms.
-#[test]
-fn followers_of_consul_are_50_ms_behind() {
-    let found = show("consul-stale", &["trials=1"]);
-
-    let millis = 1e3 * found.read("staleness", "p50").value;
-    assert!((50.0..53.0).contains(&millis), "{millis} ms");
 }
 
 /// A witness of Spanner serves no reads. The nearest other replica is more than 1,000 km from
@@ -100,8 +81,6 @@ fn leaders_are_replaced_after_the_published_times() {
         // syncLimit is 10 s. The mean of eight elections has a standard error of 0.5 s.
         ("zookeeper", "IAD", 7.0..12.0),
         ("zookeeper-sync", "IAD", 7.0..12.0),
-        // The remote region takes over after "a few seconds".
-        ("foundationdb", "IAD.1", 1.0..4.0),
     ];
 
     for (name, leader, expected) in systems {

@@ -7,12 +7,10 @@ use edgelag_test_support::cards;
 use edgelag_test_support::fixtures::workloads::PREFERENCES;
 use edgelag_test_support::lab::{load, load_with, load_with_file};
 
-/// The warnings about limits for the workload on a system, with other keys and other traffic.
-fn exceeded_on(system: &str, keys: &str, traffic: &str) -> Vec<String> {
-    let text = PREFERENCES
-        .replace("count = 50_000", keys)
-        .replace("'50/s'", traffic);
-    let settings = [format!("sweep.system = ['{system}', 'riak']")];
+/// The warnings about limits for the workload on a system, with other keys.
+fn exceeded_on(system: &str, keys: &str) -> Vec<String> {
+    let text = PREFERENCES.replace("count = 50_000", keys);
+    let settings = [format!("sweep.system = ['{system}', 'dynamo-quorum']")];
     load_with(&text, &settings)
         .warnings()
         .iter()
@@ -25,40 +23,40 @@ fn exceeded_on(system: &str, keys: &str, traffic: &str) -> Vec<String> {
 #[test]
 fn more_data_than_a_system_holds_is_warned_of() {
     assert_eq!(
-        exceeded_on("cloudfront-kvs", "count = 50_000", "'50/s'"),
-        [
-            "`kv` has 50 MB of values; the limit is 5 MB (docs.aws.amazon.com/AmazonCloudFront, \
-             cloudfront-limits, 2026) (cloudfront-kvs)"
-        ]
+        exceeded_on("vercel-edge-config", "count = 50_000"),
+        ["`kv` has 50 MB of values; the limit is 1 MB \
+             (vercel.com/docs/global-config/global-config-limits, 2026-07-29) (vercel-edge-config)"]
     );
 
-    let vercel = exceeded_on("vercel-edge-config", "count = 50_000", "'50/s'");
-    assert!(vercel[0].contains("50 MB of values; the limit is 1 MB"));
-    assert!(exceeded_on("workers-kv", "count = 50_000", "'50/s'").is_empty());
+    assert!(exceeded_on("workers-kv", "count = 50_000").is_empty());
 }
 
 #[test]
 fn larger_values_than_a_system_holds_are_warned_of() {
-    let warnings = exceeded_on(
-        "cloudfront-kvs",
-        "count = 1, size.constant = '2kB'",
-        "'50/s'",
-    );
-    assert!(warnings[0].contains("values of 2 kB; the limit is 1 KiB"));
+    let warnings = exceeded_on("dynamodb-mrec", "count = 1, size.constant = '500kB'");
+    assert!(warnings[0].contains("values of 500 kB; the limit is 400 KiB"));
 }
 
 /// The writes arrive at each of two locations.
 #[test]
 fn more_writes_than_a_system_takes_are_warned_of() {
-    assert!(exceeded_on("litefs", "count = 200", "'50/s', mix.write = 1").is_empty());
+    let exceeded_at = |rate: &str| {
+        let settings = [
+            "namespace.kv.system='primary-backup'",
+            "namespace.kv.limits={ writes = '100/s', source = 'its manual' }",
+            "client.c.mix={ write = 1 }",
+            &format!("client.c.arrivals.poisson='{rate}'"),
+        ];
+        exceeded(&load_with(PREFERENCES, &settings.map(str::to_owned)))
+    };
 
-    let warnings = exceeded_on("litefs", "count = 200", "'51/s', mix.write = 1");
-    assert!(warnings[0].contains("102 writes/s; the limit is 100/s"));
+    assert!(exceeded_at("50/s").is_empty());
+    assert_eq!(exceeded_at("51/s"), ["102 writes/s; the limit is 100/s"]);
 }
 
 #[test]
 fn more_keys_than_a_system_holds_are_warned_of() {
-    let text = "extends = 'cards/fb-memcache.toml'\n\
+    let text = "extends = 'cards/cdn-purge.toml'\n\
                 namespace.kv.limits = { keys = 999, source = 'its manual' }\n";
     let warnings = load(text).warnings().join("\n");
     assert!(

@@ -1,10 +1,9 @@
-//! Presets of Durable Objects, Cassandra, DynamoDB and Riak, held against statements of their
-//! sources.
+//! Presets of Durable Objects, Cassandra, and DynamoDB, checked against their sources.
 
 use indoc::indoc;
 
 use edgelag_base::Duration;
-use edgelag_test_support::lab::{self, Finding};
+use edgelag_test_support::lab;
 
 use super::{find, load, show};
 
@@ -53,14 +52,10 @@ fn a_durable_object_loses_no_write_with_its_disk() {
         "fault.outage={ what.replica-down.at = 'IAD', what.replica-down.disk = 'lost', start = '20s', for = '5s' }",
         "fault.fire={ what.site-down = { at = 'IAD', disk = 'lost' }, start = '20s', for = '5s' }",
     ] {
-        let mut settings = vec!["trials=2", "duration=40s", fault];
+        let settings = ["trials=2", "duration=40s", fault];
         let found = show("durable-objects", &settings);
         assert_eq!(found.write("lost_writes", "rate").value, 0.0, "{fault}");
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{fault}");
-
-        settings.push("namespace.kv.replication.single.durable=false");
-        let found = show("durable-objects", &settings);
-        assert!(found.write("lost_writes", "rate").value > 0.0, "{fault}");
     }
 }
 
@@ -169,8 +164,6 @@ fn dynamodb_is_stale_within_a_region_as_measured() {
         ("dynamodb", "0s", 0.005),
         ("dynamodb", "10ms", 0.0032),
         ("dynamodb-mrec", "0s", 0.005),
-        ("dynamodb-gsi", "0s", 0.0346),
-        ("dynamodb-gsi", "100ms", 0.0028),
     ] {
         let stale = missed_writes(name, after, &[]);
 
@@ -194,39 +187,4 @@ fn strongly_consistent_reads_of_dynamodb_are_fresh() {
         let setting = format!("namespace.kv.replication.{setting}");
         assert_eq!(missed_writes(name, "0s", &[&setting]), 0.0, "{name}");
     }
-}
-
-/// AWS, DAX.consistency: a miss is an eventually consistent read of the table.
-#[test]
-fn the_table_behind_dax_is_eventually_consistent() {
-    let without_cache = ["namespace.kv.cache.edge='off'"];
-    assert!(missed_writes("dynamodb-dax", "0s", &without_cache) > 0.0);
-}
-
-/// The results of a system under a workload with a network of its own.
-fn under_other_workload(system: &str) -> Finding {
-    let workload = indoc! {"
-        trials = 2
-        duration = '60s'
-        network.rtt.geo.profile = 'backbone'
-        namespace.kv.keys.count = 10
-        client.app = { at = 'IAD', namespace = 'kv', reads = '50/s', writes = '5/s' }"};
-    let on_system = format!("sweep.system=['{system}']");
-
-    lab::run_all(&lab::load_with(workload, &[on_system]))
-        .pop()
-        .expect("the system has a case")
-}
-
-/// Bailis et al., Table 3: a request to a node of Riak and its response take at least 1.5 ms each.
-#[test]
-fn riak_keeps_its_delays_under_another_workload() {
-    let median = under_other_workload("riak").read("latency", "p50").value;
-    assert!(median >= 0.003, "{median} s");
-}
-
-#[test]
-fn an_index_of_dynamodb_runs_another_workload() {
-    let found = under_other_workload("dynamodb-gsi");
-    assert!(found.read("staleness", "p50").value > 0.0);
 }

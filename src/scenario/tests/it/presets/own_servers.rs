@@ -33,7 +33,6 @@ fn a_machine_answers_no_more_than_its_processors_can() {
     for (preset, location, bearable, too_many) in [
         ("redis-replicas", "IAD", 65_000, 80_000),
         ("redis-replicas", "SIN", 65_000, 2_000_000),
-        ("redis-active-active", "FRA", 65_000, 80_000),
         ("elasticache-global", "aws:eu-west-1", 65_000, 80_000),
         ("postgres-async", "FRA", 4_000, 5_000),
         ("cockroachdb", "gcp:us-east1", 7_000, 8_500),

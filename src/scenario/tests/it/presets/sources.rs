@@ -4,7 +4,9 @@ use edgelag_scenario::{Evidence, Preset, presets, values_of_preset};
 
 #[test]
 fn each_preset_has_a_date() {
-    let undated = presets().iter().filter(|preset| preset.checked().is_none());
+    let undated = presets()
+        .iter()
+        .filter(|preset| !preset.text.contains("\n# Checked:     20"));
     let names: Vec<&str> = undated.map(|preset| preset.name).collect();
     assert!(names.is_empty(), "no `# Checked: DATE, …` in {names:?}");
 }
@@ -49,7 +51,7 @@ fn lists_source(preset: &Preset, source: &str) -> bool {
         .text
         .lines()
         .take_while(|line| line.starts_with('#'))
-        .map(|line| line.trim_start_matches("# Numbers:"))
+        .map(|line| line.trim_start_matches("# Sources:"))
         .any(|line| line.trim_start_matches(['#', ' ']).starts_with(source))
 }
 

@@ -153,7 +153,7 @@ fn the_leader_of_a_log_waits_for_a_majority() {
             11.0,
         ),
         (
-            r#"consensus = { leader = "r1", commit_wait = "7ms" }"#,
+            r#"consensus = { leader = "r1", commit_wait = "76ms" }"#,
             76.0,
         ),
         (

@@ -133,12 +133,40 @@ fn percentiles_do_not_depend_on_the_duration() {
     }
 }
 
-/// The purges of this preset are soft, and many of its keys are not read again in a trial of a few
+/// These purges are soft, and many of the keys are not read again in a trial of a few
 /// minutes. That says nothing about the 25 h for which their entries could be served.
 #[test]
 #[ignore = "slow"]
 fn entries_that_nobody_has_read_again_give_a_lower_bound() {
-    let found = StalenessWindow::new("extends = 'cards/cdn-shield-fastly.toml'");
+    let found = StalenessWindow::new(
+        r#"
+        trials = 5
+        duration = "4min"
+        locations.edges = ["SJC", "IAD", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"]
+        client.users.at = "edges"
+        client.users.per_location = true
+        client.users.arrivals.poisson = "50/s"
+        client.users.mix = { read = 0.99, write = 0.01 }
+        client.users.access.lognormal = { median = "1ms", sigma = 0.5 }
+
+        [namespace.kv]
+        keys = { count = 1_000, popularity.zipf = 0.99 }
+        replicas = ["IAD"]
+        replication.stores = { ack = "first", read = "nearest" }
+        service.read.lognormal = { median = "50ms", sigma = 0.5 }
+        service.write.lognormal = { median = "10ms", sigma = 0.5 }
+        cache.edge.ttl = "1h"
+        cache.edge.purge.by = "key"
+        cache.edge.purge.delay.exponential.mean = "12ms"
+        cache.edge.ttl_from = "origin"
+        cache.edge.purge.soft = true
+        cache.edge.stale_while_revalidate = "24h"
+        cache.upper.at = ["IAD"]
+        cache.upper.ttl = "1h"
+        cache.upper.stale_while_revalidate = "24h"
+        cache.upper.purge = { by = "key", soft = true, delay.exponential.mean = "12ms" }
+        "#,
+    );
 
     assert_at_least(found.overall(Stat::P99), 60.0, 3600.0);
     assert_at_least(found.overall(Stat::Max), 60.0, 3600.0);

@@ -38,7 +38,7 @@ async function recover(outage) {
     "Both choices end here. Engineers have names for them.",
   );
   byId("extra").append(policyNames(outage.city));
-  offer(nextButton("What have I built?", "you"));
+  offer(nextButton("What’s next?", "end"));
 }
 
 function policyNames(city) {

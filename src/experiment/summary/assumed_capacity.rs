@@ -1,0 +1,47 @@
+//! Detects results that depend on a capacity that a preset only assumes.
+//!
+//! A preset can't know the user's hardware. That's harmless while its machines are mostly idle, but
+//! once requests queue, a verdict would be about the guess rather than the user's system.
+
+use edgelag_model::case::{Case, MetricKey, Resource};
+
+use super::overload::Overload;
+use super::row::Row;
+use crate::scope::Scope;
+
+/// From here on, machines that are half as large as assumed would be overloaded.
+const BUSY_UTILIZATION: f64 = 0.5;
+
+/// Returns the name of the first busy servers whose capacity is assumed.
+pub(super) fn busy_assumed_servers(
+    case: &Case,
+    rows: &[Row],
+    overload: Option<&Overload>,
+) -> Option<String> {
+    let stations = case
+        .namespaces
+        .iter()
+        .filter(|namespace| namespace.has_assumed_capacity)
+        .flat_map(|namespace| {
+            namespace
+                .placement
+                .at
+                .iter()
+                .flat_map(|&at| case.replica_stations(namespace, at))
+        });
+
+    for station in stations {
+        let name = case.resource_name(Resource::Servers(station));
+        let scope = Scope::from_station(case, &case.stations[station]);
+        let is_overloaded = overload.is_some_and(|overload| overload.resource == name);
+        let is_busy = rows.iter().any(|row| {
+            row.measure() == MetricKey::UTILIZATION
+                && row.estimate.value > BUSY_UTILIZATION
+                && row.scope().clone().with_phase(None) == scope
+        });
+        if is_overloaded || is_busy {
+            return Some(name);
+        }
+    }
+    None
+}

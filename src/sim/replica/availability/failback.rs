@@ -1,0 +1,98 @@
+//! Returns leadership to the preferred location after a failover.
+//!
+//! Unlike an election, the handoff is graceful, as with Raft's leadership transfer (Ongaro's
+//! dissertation, section 3.10). The leader stops taking requests, finishes those in flight, and
+//! only then steps down, so clients see a pause of about one round trip and no errors.
+
+use edgelag_base::{Duration, ReplicaIx};
+
+use crate::context::Context;
+use crate::event::MembershipChange;
+use crate::group::ReplicaGroup;
+use crate::group::membership::Failback;
+use crate::replica::ReplicaHandler;
+
+/// How often a draining leader checks for requests in flight.
+const DRAIN_INTERVAL: Duration = Duration::from_nanos(5_000_000);
+
+impl ReplicaHandler<'_, '_> {
+    /// Starts, continues, or abandons the handoff.
+    pub(super) fn advance_failback(&mut self) {
+        let now = self.context.now();
+        let Some(rules) = self.group.spec.policy.election() else {
+            return;
+        };
+        let deadline = match self.group.membership.leadership.failback {
+            Failback::Waiting { until } if until <= now => now + rules.timeout,
+            Failback::Draining { deadline } => deadline,
+            Failback::Idle | Failback::Waiting { .. } => return,
+        };
+
+        let successor = self.group.preferred_successor(self.context);
+        if successor.is_some() && now < deadline && self.leader_has_requests_in_flight() {
+            self.group.membership.leadership.failback = Failback::Draining { deadline };
+            self.group
+                .schedule_change(self.context, DRAIN_INTERVAL, MembershipChange::FailbackDue);
+            return;
+        }
+
+        self.group.membership.leadership.failback = Failback::Idle;
+        match successor {
+            Some(successor) => self.take_over(successor),
+            None => self.resend_parked(),
+        }
+    }
+
+    fn leader_has_requests_in_flight(&mut self) -> bool {
+        self.exchanges.running.iter_mut().any(|(_, running)| {
+            running.namespace == self.group.index
+                && !running.is_probe
+                && running.is_accepted
+                && !running.is_answered
+                && running.response.is_none()
+                && self.group.needs_stable_leader(&running.exchange)
+        })
+    }
+}
+
+impl ReplicaGroup<'_> {
+    /// Starts the failback timer once the preferred location is healthy, and cancels it if not.
+    pub(super) fn review_failback(&mut self, context: &mut Context) {
+        let Some(delay) = self.spec.policy.election().and_then(|rules| rules.failback) else {
+            return;
+        };
+
+        let has_successor = self.preferred_successor(context).is_some();
+        let state = &mut self.membership.leadership.failback;
+        match *state {
+            Failback::Idle if has_successor => {
+                *state = Failback::Waiting {
+                    until: context.now() + delay,
+                };
+                self.schedule_change(context, delay, MembershipChange::FailbackDue);
+            }
+            Failback::Waiting { .. } if !has_successor => *state = Failback::Idle,
+            Failback::Idle | Failback::Waiting { .. } | Failback::Draining { .. } => {}
+        }
+    }
+
+    /// Returns an up-to-date replica in the preferred location, if a leader elsewhere can reach it.
+    fn preferred_successor(&self, context: &Context) -> Option<ReplicaIx> {
+        let electable = self.spec.policy.election()?.electable;
+        let preferred = self
+            .placement
+            .location_of(self.spec.policy.initial_leader()?);
+        let leader = self.leader()?;
+        if self.placement.location_of(leader) == preferred || !self.can_lead(context, leader) {
+            return None;
+        }
+
+        self.placement.replicas().find(|&replica| {
+            electable.contains(replica)
+                && self.placement.location_of(replica) == preferred
+                && !self.membership[replica].is_catching_up()
+                && self.can_lead(context, replica)
+                && self.can_ask(context, replica, leader)
+        })
+    }
+}

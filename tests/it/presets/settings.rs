@@ -1,0 +1,288 @@
+//! Presets away from their default setup. `tools/conformance.py` covers their availability.
+
+use edgelag_scenario::presets;
+
+use crate::edgelag::Folder;
+
+const OUTAGE: &str = "start = '30s', for = '60s'";
+
+/// Returns a scenario with 1,000 keys, and 10 reads and writes per second from one location.
+fn app(store: &str, location: &str) -> String {
+    format!(
+        "namespace.kv = {{ keys = 1000, {store} }}\n\
+         client.app = {{ at = '{location}', reads = '10/s', writes = '10/s' }}\n"
+    )
+}
+
+#[track_caller]
+fn assert_passes(scenario: &str, flags: &str, thresholds: &[&str]) {
+    let folder = Folder::empty().file("app.toml", format!("require = {thresholds:?}\n{scenario}"));
+    let run = folder.edgelag(&format!("run app.toml {flags}")).run();
+    assert_eq!(run.code(), 0, "{}{}", run.stdout(), run.stderr());
+}
+
+/// The nodes are 1.55 ms apart, so a read races the replication of the write before it.
+#[test]
+fn a_client_is_in_one_zone() {
+    let scenario = "
+        namespace.kv = { keys = 100_000, replicas = { FRA = 2 }, replication.primary-backup.read_from = 'random-backup' }
+        client.app = { at = 'FRA', arrivals.poisson = '5/s', steps = [{ write = 'kv' }, { read = 'kv' }] }";
+    assert_passes(scenario, "", &["read.p50 > 1.55ms", "flow_failures < 55%"]);
+}
+
+/// Microsoft's rule is two round trips plus 10 ms at p99.
+#[test]
+fn strong_cosmos_writes_take_two_round_trips() {
+    let scenario = app("system = 'cosmos-strong'", "FRA");
+    for rtt in [20, 150] {
+        let flags = format!("--regions FRA,AMS --set network.rtt.constant={rtt}ms");
+        let at_least = format!("write.p99 > {}ms", 2 * rtt + 5);
+        let at_most = format!("write.p99 < {}ms", 2 * rtt + 12);
+        assert_passes(&scenario, &flags, &[&at_least, &at_most]);
+    }
+}
+
+/// A month has 259.2 million reads, at $0.0625 per million, or $0.125 if they're strong.
+#[test]
+fn strong_dynamodb_reads_cost_twice_as_much() {
+    let scenario = "
+        namespace.kv = { keys = 1000, system = 'dynamodb' }
+        client.app = { at = 'us-east-1', reads = '100/s' }";
+    assert_passes(scenario, "", &["cost > $15.9", "cost < $16.5"]);
+    assert_passes(
+        scenario,
+        "--set read_from=primary",
+        &["cost > $31.8", "cost < $33"],
+    );
+}
+
+#[test]
+fn the_preferred_leader_returns_without_errors() {
+    for preset in [
+        "spanner",
+        "cockroachdb",
+        "cockroachdb-global",
+        "dynamodb-mrsc",
+    ] {
+        let scenario = app(
+            &format!("system = '{preset}', replicas = ['IAD', 'SJC', 'FRA']"),
+            "IAD",
+        ) + &format!("fault.outage = {{ what.replica-down.at = 'IAD', {OUTAGE} }}");
+        let folder = Folder::empty().file("app.toml", scenario);
+        folder
+            .edgelag("run app.toml --duration 10min --trials 2 -o out")
+            .run()
+            .exits(0);
+
+        let rows = folder.table("out/summary.csv");
+        let values = |metric: &str, stat: &str, phases: &[&str]| -> Vec<f64> {
+            rows.iter()
+                .filter(|row| {
+                    row["op"] == "write" && row["metric"] == metric && row["stat"] == stat
+                })
+                .filter(|row| phases.contains(&row["phase"].as_str()))
+                .map(|row| row["value"].parse().unwrap())
+                .collect()
+        };
+        let ratio =
+            values("latency", "p50", &["after"])[0] / values("latency", "p50", &["before"])[0];
+        assert!((ratio - 1.0).abs() < 0.03, "{preset}: {ratio}");
+        let errors = values("error_rate", "rate", &["recovery", "after"]);
+        assert!(
+            errors.iter().all(|&rate| rate == 0.0),
+            "{preset}: {errors:?}"
+        );
+    }
+}
+
+#[test]
+fn fitted_delays_apply_to_any_workload() {
+    assert_passes(
+        &app("system = 'redis-replicas'", "IAD"),
+        "",
+        &["read.p50 > 0.38ms", "read.p50 < 0.5ms"],
+    );
+    assert_passes(
+        &app("system = 'vercel-edge-config'", "FRA"),
+        "--set keys=50",
+        &["read.p99 > 12ms"],
+    );
+}
+
+/// Each key gets 0.01 writes/s. A lone replica lacks its own write for the 0.11 s trip back. One
+/// that writes once a second also lacks other writes for about 1 s, instead of half the interval.
+#[test]
+fn an_embedded_replica_syncs_when_it_writes() {
+    let scenario = "
+        namespace.kv = { keys = 100, system = 'turso-embedded' }
+        client.app = { at = 'SYD', reads = '50/s', writes = '1/s' }\n";
+    assert_passes(scenario, "", &["stale_rate < 0.15%"]);
+
+    let with_peer = format!("{scenario}client.peer = {{ at = 'FRA', writes = '1/s' }}");
+    assert_passes(&with_peer, "", &["stale_rate > 1%", "stale_rate < 1.4%"]);
+}
+
+/// An isolated primary keeps acknowledging 10 writes/s until it steps down after 8.5 s.
+#[test]
+fn mongodb_trades_durability_and_freshness_for_speed() {
+    let scenario = app(
+        "system = 'mongodb-majority', replicas = ['IAD', 'SJC', 'FRA']",
+        "IAD",
+    );
+    assert_passes(&scenario, "", &["write.p50 > 50ms"]);
+    assert_passes(&scenario, "--set w=1", &["write.p50 < 5ms"]);
+    assert_passes(
+        &scenario,
+        "--set consensus.reads=secondary",
+        &["read.p50 > 50ms"],
+    );
+
+    let partitioned =
+        format!("{scenario}fault.split = {{ what.partition.at = ['IAD'], {OUTAGE} }}");
+    assert_passes(&partitioned, "", &["lost_writes == 0"]);
+    assert_passes(
+        &partitioned,
+        "--set w=1",
+        &["lost_writes > 70", "lost_writes < 100"],
+    );
+}
+
+/// ZooKeeper 3.8 was measured at 5.7 ± 0.8% and 20.5 ± 1.9% stale reads in this setup.
+#[test]
+fn zookeeper_matches_its_measured_stale_rates() {
+    let scenario = "
+        network.rtt.between = { IAD = { FRA = '300ms', SIN = '1.2s' }, FRA.SIN = '1.2s' }
+        namespace.kv = { keys = 20, system = 'zookeeper', replicas = ['IAD', 'FRA', 'SIN'] }
+        client.writers = { at = 'IAD', writes = '8/s' }
+        client.readers = { at = ['FRA', 'SIN'], reads = '40/s' }";
+    let thresholds = [
+        "stale_rate{location=FRA} > 4.9%",
+        "stale_rate{location=FRA} < 6.5%",
+        "stale_rate{location=SIN} > 18.6%",
+        "stale_rate{location=SIN} < 22.4%",
+    ];
+    assert_passes(scenario, "", &thresholds);
+}
+
+/// Two vCPUs commit about 1,100 writes/s, so the first rate is busy and the second an overload.
+#[test]
+fn a_busy_queue_needs_the_users_own_capacity() {
+    let scenario = app("system = 'postgres-async'", "IAD");
+    let folder = Folder::empty().file("app.toml", &scenario);
+    for rate in [800, 2000] {
+        let flags = format!("--duration 20s --trials 3 --set client.app.writes={rate}/s");
+        let summary = folder
+            .edgelag(&format!("run app.toml --require write.p99<1s {flags}"))
+            .run()
+            .sentences();
+        assert!(
+            summary.contains("INCONCLUSIVE") && summary.contains("`concurrency`"),
+            "{summary}"
+        );
+
+        assert_passes(
+            &scenario,
+            &format!("{flags} --set concurrency=5"),
+            &["write.p99 < 1s"],
+        );
+    }
+}
+
+#[test]
+fn every_preset_accepts_other_replicas() {
+    let layouts = "[['LHR'], ['LHR', 'SYD'], ['LHR', 'SYD', 'GRU'], { LHR = 1 }, { LHR = 5 }, { LHR = 3, SYD = 2 }]";
+    for preset in presets() {
+        let scenario = app(&format!("system = '{}'", preset.name), "LHR")
+            + &format!("sweep.replicas = {layouts}");
+        Folder::empty()
+            .file("app.toml", scenario)
+            .edgelag("check app.toml")
+            .run()
+            .exits(0);
+    }
+}
+
+#[test]
+fn replicas_and_regions_give_the_same_results() {
+    for preset in [
+        "spanner",
+        "cassandra-one",
+        "cosmos-session",
+        "dynamodb-mrsc",
+        "mongodb-majority",
+    ] {
+        let folder = Folder::empty().file("app.toml", app(&format!("system = '{preset}'"), "LHR"));
+        let estimates = |flags: &str| {
+            let command = format!("run app.toml --trials 2 --duration 20s --format json {flags}");
+            folder.edgelag(&command).run().exits(0).json()["estimates"].clone()
+        };
+        assert_eq!(
+            estimates("--regions LHR,SYD,GRU"),
+            estimates("--set replicas=['LHR','SYD','GRU']"),
+            "{preset}"
+        );
+    }
+}
+
+#[test]
+fn a_conflict_with_a_preset_points_at_the_users_line() {
+    for store in [
+        "system = 'zookeeper', replication.consensus.reads = 'log'",
+        "system = 'yugabytedb-follower', replication.consensus.election_timeout = '1s'",
+        "system = 'cassandra-local-quorum', replicas = { LHR = 3, SYD = 5 }",
+        "system = 'dynamodb', conflicts = 'siblings'",
+    ] {
+        let folder = Folder::empty().file("app.toml", app(store, "LHR"));
+        let errors = folder.edgelag("check app.toml").run().stderr();
+        assert!(
+            errors.contains("app.toml:1") && !errors.contains("preset:"),
+            "{errors}"
+        );
+    }
+}
+
+#[test]
+fn a_busy_assumed_queue_never_wins() {
+    let folder = Folder::empty().file("app.toml", app("system = 'cockroachdb'", "IAD"));
+    let flags = "--set client.app.writes=6000/s --duration 4s --trials 2 --minimize cost";
+    let run = folder
+        .edgelag(&format!(
+            "run app.toml --on cockroachdb,dynamodb-mrec {flags} --format json"
+        ))
+        .run();
+    assert_eq!(run.json()["chosen"], serde_json::json!(["dynamodb-mrec"]));
+}
+
+#[test]
+fn strong_cosmos_reads_stay_fresh_and_outlive_the_write_region() {
+    let scenario = "
+        namespace.kv = { keys = 5, system = 'cosmos-strong', replicas = ['IAD', 'ORD', 'SJC'] }
+        client.app = { at = ['IAD', 'SJC'], reads = '100/s', writes = '10/s' }";
+    let with_fault = |what| {
+        format!("{scenario}\nfault.f = {{ what.{what}, {OUTAGE}, detection_time = '100ms' }}")
+    };
+    assert_passes(
+        &with_fault("partition.at = ['SJC']"),
+        "",
+        &["stale_rate < 0.1%"],
+    );
+    assert_passes(
+        &with_fault("replica-down.at = 'IAD'"),
+        "",
+        &["error_rate{op=read} < 5%"],
+    );
+}
+
+#[test]
+fn cosmos_session_writes_stay_in_their_region() {
+    for placement in [
+        "replicas = { FRA = 1, IAD = 1 }",
+        "replicas = ['IAD', 'FRA'], replication.primary-backup.primary = 'FRA'",
+    ] {
+        assert_passes(
+            &app(&format!("system = 'cosmos-session', {placement}"), "FRA"),
+            "",
+            &["write.p99 < 10ms"],
+        );
+    }
+}
