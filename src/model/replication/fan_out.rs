@@ -1,6 +1,8 @@
 //! Propagation of writes from one replica to its followers.
 
+use std::fmt::Debug;
 use std::ops::Range;
+use std::sync::Arc;
 
 use rand::RngExt;
 use rand_distr::Exp1;
@@ -15,7 +17,6 @@ use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
 use super::lags::{LagParameters, LagStep, LongestOf, ReplicaLags};
 use super::placement::Placement;
-use crate::workload::ArrivalProcess;
 
 /// How writes reach the followers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
@@ -34,13 +35,19 @@ pub enum FanOut {
     Tree(u16),
 }
 
+/// How often the clients at each location write to a namespace.
+pub trait WriteRates: Debug + Send + Sync {
+    /// Returns the expected writes per second.
+    fn rate_at(&self, location: LocationIx, time: Time) -> f64;
+}
+
 /// Sends writes to the followers, with a checked [`FanOut`] and replication lag.
 #[derive(Clone, Debug)]
 pub(super) struct Propagator {
     fan_out: FanOut,
     pub(super) lags: ReplicaLags,
-    /// For each follower, the writes that trigger a pull. Empty without `pull_on_write`.
-    pull_triggers: Vec<Vec<ArrivalProcess>>,
+    /// The writes that trigger pulls, with `pull_on_write`.
+    pull_triggers: Option<Arc<dyn WriteRates>>,
 }
 
 impl Propagator {
@@ -78,16 +85,12 @@ impl Propagator {
         Ok(Propagator {
             fan_out,
             lags,
-            pull_triggers: Vec::new(),
+            pull_triggers: None,
         })
     }
 
     /// Makes each follower also pull whenever one of its own clients writes.
-    pub(super) fn pull_on_write(
-        &mut self,
-        placement: &Placement,
-        writes_at: &dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
-    ) -> Result<(), ConfigError> {
+    pub(super) fn pull_on_write(&mut self, rates: Arc<dyn WriteRates>) -> Result<(), ConfigError> {
         if self.poll_timer().is_none() {
             return Err(ConfigError::new(
                 "pull_on_write",
@@ -95,18 +98,7 @@ impl Propagator {
             ));
         }
 
-        self.pull_triggers = vec![Vec::new(); placement.at.len()];
-        for location in (0..placement.nearest.len()).map(LocationIx::from_position) {
-            let followers = placement.equally_near(location);
-            for &follower in followers {
-                let fraction = 1.0 / followers.len() as f64;
-                self.pull_triggers[follower].extend(
-                    writes_at(location)
-                        .iter()
-                        .map(|writes| writes.scaled_by(fraction)),
-                );
-            }
-        }
+        self.pull_triggers = Some(rates);
         Ok(())
     }
 
@@ -120,7 +112,7 @@ impl Propagator {
         write: &Exchange,
         placement: &Placement,
     ) -> Option<Duration> {
-        let triggers = self.pull_triggers.get(follower.index())?;
+        let triggers = self.pull_triggers.as_ref()?;
         if placement.nearest_to(write.requester().location, write.rng_stream) == follower {
             return Some(Duration::ZERO);
         }
@@ -129,10 +121,7 @@ impl Propagator {
             .rng_stream
             .named("triggered pull")
             .substream(u64::from(follower.0));
-        let rate: f64 = triggers
-            .iter()
-            .map(|writes| writes.rate_at(write.begun))
-            .sum();
+        let rate = triggers.rate_at(placement.at[follower], write.begun);
         let gaps: f64 = stream.rng().sample(Exp1);
         (rate > 0.0).then(|| Duration::from_nanos_f64(1e9 * gaps / rate))
     }
@@ -142,7 +131,7 @@ impl Propagator {
         Propagator {
             fan_out: FanOut::Log,
             lags,
-            pull_triggers: Vec::new(),
+            pull_triggers: None,
         }
     }
 

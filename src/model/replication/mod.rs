@@ -74,7 +74,7 @@ pub use custom::{Custom, CustomPolicies, CustomSpec, Operation, ReadQuorum, Repl
 pub use effect::{Delivery, Effect, Effects, Message, Participant, Timer};
 pub use exchange::{Exchange, ExchangeKind};
 pub use expirations::Expirations;
-pub use fan_out::{FanOut, PollTimer};
+pub use fan_out::{FanOut, PollTimer, WriteRates};
 pub use gossip::{Gossip, GossipSpec};
 pub use history::{Applied, VersionHistory};
 pub use isolated::{IsolatedWrite, ReplicaRoundTrip};

@@ -1,6 +1,7 @@
 //! The list of all replication policies, and the dispatch to them.
 
-use crate::workload::ArrivalProcess;
+use std::sync::Arc;
+
 use schemars::{JsonSchema, Schema, json_schema};
 use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Deserializer};
@@ -13,6 +14,7 @@ use super::context::PolicyContext;
 use super::custom::{Custom, CustomPolicies, CustomSpec};
 use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
+use super::fan_out::WriteRates;
 use super::gossip::{Gossip, GossipSpec};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::key_homes::KeyOrigins;
@@ -93,8 +95,8 @@ pub struct PolicyNames<'a> {
     pub policies: &'a CustomPolicies,
     /// Finds out where the keys of the namespace are created.
     pub key_origins: &'a dyn Fn() -> KeyOrigins,
-    /// Returns the writes that a location's clients send to the namespace.
-    pub writes_at: &'a dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
+    /// Finds out how often each location writes to the namespace.
+    pub write_rates: &'a dyn Fn() -> Arc<dyn WriteRates>,
 }
 
 impl ReplicationSpec {
@@ -117,7 +119,7 @@ impl ReplicationSpec {
                 Quorum::new(spec, placement, names.location).map(PolicyKind::Quorum)
             }
             Self::PrimaryBackup(spec) => {
-                PrimaryBackup::new(spec, placement, names.location, names.writes_at)
+                PrimaryBackup::new(spec, placement, names.location, names.write_rates)
                     .map(PolicyKind::PrimaryBackup)
             }
             Self::MultiPrimary(spec) => {

@@ -3,6 +3,7 @@
 //! acknowledged it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -15,7 +16,7 @@ use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
-use super::fan_out::{FanOut, Propagator};
+use super::fan_out::{FanOut, Propagator, WriteRates};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::lags::{LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
@@ -24,7 +25,6 @@ use super::read_plan::{ReadPlan, ReadSteps};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
-use crate::workload::ArrivalProcess;
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
 const ACK_TIMEOUT: Duration = Duration::from_nanos(1_000_000_000);
@@ -257,13 +257,13 @@ impl PrimaryBackup {
         spec: &PrimaryBackupSpec,
         placement: &Placement,
         find_location: FindLocation,
-        writes_at: &dyn Fn(LocationIx) -> Vec<ArrivalProcess>,
+        write_rates: &dyn Fn() -> Arc<dyn WriteRates>,
     ) -> Result<PrimaryBackup, ConfigError> {
         let initial_primary = spec.resolve_primary(placement, find_location)?;
         let needed_backups = NeededBackups::new(spec.mode, placement.count() - 1)?;
         let mut propagator = spec.propagator(placement, find_location)?;
         if spec.pull_on_write {
-            propagator.pull_on_write(placement, writes_at)?;
+            propagator.pull_on_write(write_rates())?;
         }
 
         spec.check_failover(placement.count())?;

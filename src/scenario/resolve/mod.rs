@@ -33,6 +33,7 @@ mod traffic;
 pub(crate) mod unknown_names;
 mod visibility;
 mod weights;
+mod write_rates;
 
 use std::borrow::Cow;
 use std::sync::Arc;

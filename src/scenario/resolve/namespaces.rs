@@ -1,6 +1,7 @@
 //! Resolves a namespace: its locations, replication policy, caches and keys.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, PopulationIx, ReplicaIx, Spanned, Time};
 use edgelag_model::cache::TierSpec;
@@ -12,7 +13,7 @@ use edgelag_model::replication::{
     ConfigError, CustomPolicies, Placement, Policy, PolicyNames, ReplicationSpec,
 };
 use edgelag_model::topology::{Location, enclosing_location, find_location};
-use edgelag_model::workload::{ArrivalProcess, Keys, TraceKeys};
+use edgelag_model::workload::{Keys, TraceKeys};
 
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
@@ -27,6 +28,7 @@ use crate::resolve::replicas::resolve_replicas;
 use crate::resolve::sites::Sites;
 use crate::resolve::stations::check_server_values;
 use crate::resolve::visibility::VisibilityContext;
+use crate::resolve::write_rates::ClientWrites;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
@@ -242,22 +244,6 @@ impl<'a> NamespaceContext<'a> {
             .map(|&index| &self.populations[index])
     }
 
-    /// Returns a location's writes, apart from those whose rate over time isn't known in advance.
-    fn writes_at(&self, location: LocationIx) -> Vec<ArrivalProcess> {
-        self.namespace_populations()
-            .flat_map(|clients| &clients.streams)
-            .filter(|stream| stream.location == location && stream.mix.share_of_writes() > 0.0)
-            .filter_map(|stream| {
-                let arrivals = match stream.process.period() {
-                    Some(_) => ArrivalProcess::Steady(stream.per_second),
-                    None if stream.process.is_poisson() => stream.process.clone(),
-                    None => return None,
-                };
-                Some(arrivals.scaled_by(stream.mix.share_of_writes()))
-            })
-            .collect()
-    }
-
     fn all_locations(&self) -> impl Iterator<Item = LocationIx> {
         (0..self.locations.len()).map(LocationIx::from_position)
     }
@@ -334,7 +320,7 @@ impl<'a> NamespaceContext<'a> {
             location: &|name| find_location(self.locations, name),
             policies: self.policies,
             key_origins: &|| key_origins(&self.clients(), keys),
-            writes_at: &|location| self.writes_at(location),
+            write_rates: &|| Arc::new(ClientWrites::new(self.namespace_populations())),
         };
 
         match replication.get_ref().resolve(placement, &names) {

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use edgelag_scenario::{Preset, SystemValue, presets, values_of_preset};
+use edgelag_scenario::{Preset, SystemValue, Topic, presets, values_of_preset};
 
 use super::pages::head;
 
@@ -51,11 +51,7 @@ fn row(preset: &Preset) -> String {
         .iter()
         .filter(|value| value.is_assumed())
         .map(|value| value.topic);
-    let assumed = topics
-        .sorted()
-        .map(|topic| topic.label())
-        .unique()
-        .join(", ");
+    let assumed = topics.sorted().map(Topic::label).unique().join(", ");
 
     format!(
         "| `{}` | {} | {} | {assumed} |\n",

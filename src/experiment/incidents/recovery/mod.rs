@@ -300,6 +300,27 @@ fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
         + STANDARD_ERRORS * baseline.standard_error(exposure)
 }
 
+/// Returns true if no incident can reach a namespace, directly or through something that it shares.
+fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let has_only_faults = case
+        .incidents()
+        .iter()
+        .all(|incident| matches!(incident.kind, IncidentKind::Fault(_)));
+    let may_share_resources = case.stations.iter().any(|station| station.serves(index))
+        || !namespace.limited_tiers.is_empty()
+        || !case.bandwidths.is_empty();
+    let follows_others = namespace.change_stream.is_some()
+        || case
+            .clients(index)
+            .any(|clients| clients.step.is_some() || clients.fills_misses_of.is_some());
+
+    has_only_faults
+        && case.faults_affecting(index).next().is_none()
+        && !may_share_resources
+        && !follows_others
+}
+
 /// Returns the signals of a namespace, starting with its errors.
 fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Signal> {
     /// The smallest rate that summaries print.
@@ -313,9 +334,12 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
             .iter()
             .filter_map(|tally| Some(&tally.health.as_ref()?.bins)),
     );
+
+    // Noise in a bystander must not shift the phases of the namespaces that an incident does hit.
+    let is_bystander = is_bystander(case, index);
     let request_signal = |floor, fraction: fn(&HealthBin) -> (u64, u64)| {
         let counts = |(events, requests)| Counts {
-            events: events as f64,
+            events: if is_bystander { 0.0 } else { events as f64 },
             exposure: requests as f64,
         };
         Signal {

@@ -116,7 +116,7 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
 #[test]
 #[ignore = "slow"]
 fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
-    assert_naive_verdicts(112);
+    assert_naive_verdicts(336);
 }
 
 #[test]

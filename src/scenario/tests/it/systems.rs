@@ -306,8 +306,10 @@ fn every_starter_scenario_has_a_dozen_lines_and_loads_again_from_its_merged_text
         let text = starter_scenario(preset);
         assert_eq!(text.lines().count(), 12);
 
-        let scenario = lab::load(&text);
+        let mut scenario = lab::load(&text);
         let again = lab::load(&scenario.merged_toml);
+        // The merged text states `concurrency` itself, so it's no longer a preset's assumption.
+        scenario.cases[0].namespaces[0].has_assumed_capacity = false;
         assert!(
             described(&again.cases[0]) == described(&scenario.cases[0]),
             "{}",

@@ -1,0 +1,35 @@
+//! Tells a replication policy how often each location writes, for `pull_on_write`.
+
+use std::collections::BTreeMap;
+
+use edgelag_base::{LocationIx, Time};
+use edgelag_model::case::Population;
+use edgelag_model::replication::WriteRates;
+use edgelag_model::workload::ArrivalProcess;
+
+/// The writes at each location, apart from traces and closed loops, whose rates aren't known ahead.
+#[derive(Debug, Default)]
+pub(super) struct ClientWrites(BTreeMap<LocationIx, Vec<ArrivalProcess>>);
+
+impl ClientWrites {
+    pub(super) fn new<'a>(clients: impl Iterator<Item = &'a Population>) -> ClientWrites {
+        let mut writes = ClientWrites::default();
+        for stream in clients.flat_map(|clients| &clients.streams) {
+            let arrivals = match stream.process.period() {
+                Some(_) => &ArrivalProcess::Steady(stream.per_second),
+                None if stream.process.is_poisson() => &stream.process,
+                None => continue,
+            };
+            let at_location = writes.0.entry(stream.location).or_default();
+            at_location.push(arrivals.scaled_by(stream.mix.share_of_writes()));
+        }
+        writes
+    }
+}
+
+impl WriteRates for ClientWrites {
+    fn rate_at(&self, location: LocationIx, time: Time) -> f64 {
+        let streams = self.0.get(&location).into_iter().flatten();
+        streams.map(|writes| writes.rate_at(time)).sum()
+    }
+}
