@@ -13,7 +13,7 @@ mod render;
 pub use analysis::{
     Example, Explanation, FlowExplanation, Holding, KeyTimeline, NameKind, NodeHistory, NodeId,
     ReadSelector, Reason, RecordedTrial, SelectedRead, Selection, StaleKey, TrialContext, WhyError,
-    WhyQuery, check_recordable, pick, pick_typical,
+    WhyQuery, check_recordable, pick, pick_typical, pick_typical_flow,
 };
 pub use fixes::{Candidate, Change, Fix, FixPlan, Target, TimedFix};
 pub use inquiry::{Explained, Inquiry};

@@ -13,7 +13,6 @@ const EVENTS = new Map([
   [4, "Berlin reads version 17, but 18 ms earlier it read version 18"],
   [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
   [9, "had read version 3, so it overwrites version 4"],
-  [10, "the purge from Toronto to Calgary was lost"],
   [11, "the message with version 1 from Frankfurt am Main to Singapore was lost"],
   [13, "the write was lost when a backup became the primary"],
 ]);
@@ -131,7 +130,7 @@ class Student extends Tab {
     assert.equal(await this.sees("[data-part=summary]"), false);
 
     // In lessons 1 and 11, the task and the question are about different metrics.
-    if (result.reading !== "setting" && ![1, 11].includes(lessonNumber(lesson))) {
+    if (![1, 11].includes(lessonNumber(lesson))) {
       assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
 
@@ -144,6 +143,10 @@ class Student extends Tab {
       // These fixes prevent the stale reads of the story. Others only make them rarer.
       const isPrevented = [1, 2, 13].includes(lessonNumber(lesson));
       assert.match(await this.text("#fixed .sub"), isPrevented ? /: 0 of [1-9]/ : /reads stale/);
+      assert.match(
+        await this.text("#fixed .caption"),
+        /^The same (read is now (fresh|correct)|update now counts)/,
+      );
     }
 
     // The answer to the question still refers to the story's settings.

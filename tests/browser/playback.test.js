@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { Playground } from "./playground/playground.js";
 import { assertIncludes } from "./support/assert.js";
 import { DARK_PHONE, DESKTOP, Tab } from "./support/browser.js";
 import { Folder, fetchPlayground, repositoryFile, repositoryPath } from "./support/edgelag.js";
@@ -134,6 +135,26 @@ test("the selection follows the read that is shown", async (t) => {
 
   const selections = await page.evaluate(() => selected.map((read) => read && read.begun_ns));
   assert.deepEqual(selections, [first, second, null]);
+});
+
+async function openReplayTab(t, scenario) {
+  const playground = await Playground.open(t, { files: { "mine.toml": scenario } });
+  await playground.first("#world-tab").click();
+  return playground;
+}
+
+test("the replay shows the failed flow from the headline", async (t) => {
+  const tab = await openReplayTab(t, repositoryFile("scenarios/user-preferences.toml"));
+  assert.match(await tab.text(".world h3"), /^Why does Tokyo still read/);
+  assert.match(await tab.text(".world .caption"), /committed 10(\.\d+)? s before the read/);
+  tab.assertQuiet();
+});
+
+test("the replay blames a lost purge", async (t) => {
+  const scenario = repositoryFile("scenarios/lessons/08-my-own-write/scenario.toml");
+  const purge = 'cache.edge.purge = { by = "key", loss = "10%" }';
+  const tab = await openReplayTab(t, scenario.replace("cache.edge", `${purge}\ncache.edge`));
+  assertIncludes(await tab.text(".world .caption"), "the purge from Berlin to Singapore was lost");
 });
 
 test("playback runs on a phone", async (t) => {

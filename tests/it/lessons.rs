@@ -99,7 +99,7 @@ fn lesson_9_has_its_lost_like() {
 }
 
 /// The lessons that show a stale read.
-const EXPLAINED: [usize; 10] = [1, 2, 3, 5, 6, 7, 8, 10, 11, 13];
+const EXPLAINED: [usize; 7] = [1, 2, 5, 7, 8, 11, 13];
 
 #[test]
 #[ignore = "slow"]

@@ -35,6 +35,15 @@ pub(super) fn most_failed(tallies: &[Segmented<FlowTally>]) -> Option<FlowIx> {
     worst.map(|(flow, _)| flow)
 }
 
+/// Picks the failed flow that illustrates a trial's headline, or returns `None` if none failed.
+pub fn pick_typical_flow(
+    failed: &[FailedFlow],
+    tallies: &[Segmented<FlowTally>],
+) -> Option<FailedFlow> {
+    let picks = pick_flows(failed, most_failed(tallies)?, &ReadSelector::default());
+    picks.into_iter().next().map(|pick| pick.record)
+}
+
 /// Selects from the failed flows of a client: the one nearest to the time of `selector`, or else a
 /// typical one for each cause, the most frequent cause first.
 pub(super) fn pick_flows(

@@ -29,6 +29,7 @@ pub(crate) use facts::ReadHistory;
 pub(crate) use failed_read::{ActiveFault, FailedRead};
 pub use flow_explanation::FlowExplanation;
 pub(crate) use flow_explanation::{DecisiveWrite, StepFacts};
+pub use flow_selection::pick_typical_flow;
 pub(crate) use headline::{leads_with_lost_updates, measures_lost_updates, measures_old_values};
 pub(crate) use lost_update::{LostUpdate, Overwrite};
 pub use query::WhyQuery;

@@ -118,7 +118,12 @@ impl<'a> Bundle<'a> {
         Illustrations::new(&self.decided(decision))
     }
 
-    /// The objective as bars, for a run whose cases are fixes; `None` without results.
+    /// Returns the illustrations with a fixed set of tiles, which stay in place from run to run.
+    pub fn builder_illustrations(&self, decision: &Decision) -> Illustrations {
+        Illustrations::with_fixed_tiles(&self.decided(decision))
+    }
+
+    /// Charts a run whose cases are fixes as a table with bars. Returns `None` without results.
     pub fn chart_of_fixes(&self, decision: &Decision) -> Option<Chart> {
         illustration::fixes(&self.decided(decision))
     }

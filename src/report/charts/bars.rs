@@ -7,13 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::axis::Axis;
 use super::canvas::{Canvas, Draw, Drawn, at_most, rows};
 use super::layout::Frame;
-use super::style::{INK, PX, SOFT, Tone, WIDTH, stroke};
+use super::style::{INK, PX, Tone, WIDTH, stroke};
 use super::typography::{Font, LINE, Label};
 use super::values::Value;
 
-pub(crate) const MAX_BARS: usize = 30;
+const MAX_BARS: usize = 30;
 
-const GROUP_ROW: i32 = 26 * PX;
 const GAP: i32 = 8 * PX;
 const HALF_BAR: i32 = 7 * PX;
 
@@ -24,23 +23,16 @@ pub struct Bars {
     pub(crate) bars: Vec<Bar>,
 }
 
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Bar {
-    /// The heading that it shares with its neighbors; may be empty.
-    pub(crate) group: String,
     pub(crate) name: String,
     /// An infinite one is as long as there is room.
-    pub(crate) value: Option<Value>,
-    /// Follows the value, such as `fails`.
-    pub(crate) remark: String,
-    pub(crate) is_chosen: bool,
+    pub(crate) value: Value,
 }
 
 impl Draw for Bars {
     fn height(&self, _width: i32) -> i32 {
-        let headings = self.groups().filter(|it| !it[0].group.is_empty());
-        let bars = self.shown().iter().map(Bar::height);
-        rows(headings.count(), GROUP_ROW) + bars.sum::<i32>().max(LINE)
+        self.shown().iter().map(Bar::height).sum::<i32>().max(LINE)
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
@@ -54,18 +46,9 @@ impl Draw for Bars {
         let x = |number: f64| scale.map(&number, (left, right));
 
         let mut top = 0;
-        for group in self.groups() {
-            if !group[0].group.is_empty() {
-                let heading = Font::regular(SOFT).fit(&group[0].group, WIDTH);
-                let rule = Frame::between((0, top + 3 * PX), (WIDTH, top + 4 * PX));
-                canvas.fill(rule, SOFT.mix(0.2))?;
-                top += GROUP_ROW;
-                canvas.write((0, top - LINE / 2), HPos::Left, &heading)?;
-            }
-            for bar in group {
-                bar.draw(canvas, top, self.tone, x)?;
-                top += bar.height();
-            }
+        for bar in bars {
+            bar.draw(canvas, top, self.tone, x)?;
+            top += bar.height();
         }
         Ok(())
     }
@@ -76,13 +59,9 @@ impl Bars {
         at_most(MAX_BARS, &self.bars)
     }
 
-    fn groups(&self) -> impl Iterator<Item = &[Bar]> {
-        self.shown().chunk_by(|a, b| a.group == b.group)
-    }
-
     /// Reaches the ends of the intervals, unless that would dwarf the bars.
     fn scale(&self) -> Axis {
-        let values = self.shown().iter().flat_map(|bar| &bar.value);
+        let values = self.shown().iter().map(|bar| &bar.value);
         let longest = values
             .clone()
             .filter_map(|it| it.number)
@@ -96,25 +75,12 @@ impl Bars {
 }
 
 impl Bar {
-    fn font(&self) -> Font {
-        if self.is_chosen {
-            Font::bold(INK)
-        } else {
-            Font::regular(INK)
-        }
-    }
-
     fn name_lines(&self) -> Vec<Label> {
-        self.font().wrap(&self.name, WIDTH * 2 / 5, 4)
+        Font::regular(INK).wrap(&self.name, WIDTH * 2 / 5, 4)
     }
 
     fn value_lines(&self) -> Vec<Label> {
-        let text = match (&self.value, self.remark.as_str()) {
-            (Some(value), "") => value.text.clone(),
-            (Some(value), remark) => format!("{} ({remark})", value.text),
-            (None, remark) => remark.to_owned(),
-        };
-        self.font().wrap(&text, WIDTH * 3 / 10, 2)
+        Font::regular(INK).wrap(&self.value.text, WIDTH * 3 / 10, 2)
     }
 
     fn height(&self) -> i32 {
@@ -132,22 +98,20 @@ impl Bar {
     ) -> Drawn<B> {
         let y = top + self.height() / 2;
 
-        let mut end = x(0.0);
-        if let Some(value) = &self.value {
-            end = x(value.number.unwrap_or(f64::INFINITY));
-            let bar = Frame::between((x(0.0), y - HALF_BAR), (end.max(x(0.0) + PX), y + HALF_BAR));
-            canvas.fill(bar, tone.color().mix(0.7))?;
+        let value = &self.value;
+        let mut end = x(value.number.unwrap_or(f64::INFINITY));
+        let bar = Frame::between((x(0.0), y - HALF_BAR), (end.max(x(0.0) + PX), y + HALF_BAR));
+        canvas.fill(bar, tone.color().mix(0.7))?;
 
-            if let Some((low, high)) = value.bounds {
-                let whisker = [(x(low), y), (x(high), y)];
-                canvas
-                    .area
-                    .draw(&PathElement::new(whisker, stroke(INK, 1.5)))?;
-                end = end.max(x(high));
-            }
-            let row = Frame::between((0, top), (WIDTH, top + self.height()));
-            canvas.tooltip(row, format!("{}: {}", self.name, value.with_interval()));
+        if let Some((low, high)) = value.bounds {
+            let whisker = [(x(low), y), (x(high), y)];
+            canvas
+                .area
+                .draw(&PathElement::new(whisker, stroke(INK, 1.5)))?;
+            end = end.max(x(high));
         }
+        let row = Frame::between((0, top), (WIDTH, top + self.height()));
+        canvas.tooltip(row, format!("{}: {}", self.name, value.with_interval()));
 
         for (left, lines) in [(0, self.name_lines()), (end + GAP - PX, self.value_lines())] {
             canvas.write_lines((left, y - rows(lines.len(), LINE) / 2), HPos::Left, &lines)?;

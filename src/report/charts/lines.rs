@@ -8,16 +8,15 @@ use serde::{Deserialize, Serialize};
 use edgelag_base::math::log10;
 
 use super::axis::{Axis, TWO_DECADES, Tick};
+use super::callouts::{Callout, Callouts};
 use super::canvas::{Canvas, Draw, Drawn, TICK_ROW, TITLE_ROW, at_most, band, rows};
-use super::layout::{Frame, Point};
-use super::legend::{HALF_SYMBOL, Legend};
-use super::shape::Shape;
-use super::style::{INK, PX, SERIES, SOFT, Tone, stroke};
+use super::layout::{Frame, Point, frames_along};
+use super::style::{INK, PAPER, PX, SERIES, SOFT, Tone, stroke};
 use super::typography::{Font, LINE};
-use super::values::{Quantity, Sample};
+use super::values::{Limit, Quantity, Sample};
 
-/// As many as have a shape and a color of their own.
-pub(crate) const MAX_SERIES: usize = Shape::ALL.len();
+/// Each series needs its own color.
+pub(crate) const MAX_SERIES: usize = SERIES.len();
 pub(crate) const MAX_FACETS: usize = 8;
 /// The highest quantile on the axis of percentiles.
 pub(crate) const LAST_QUANTILE: f64 = 0.999;
@@ -29,17 +28,22 @@ const MAX_INCIDENTS: usize = 200;
 /// Summaries show shorter latencies as `<0.1 ms`.
 const MIN_LATENCY: f64 = 1e-4;
 
-const MIN_FACET_WIDTH: i32 = 210 * PX;
+const MIN_FACET_WIDTH: i32 = 400 * PX;
+const MIN_LABEL_WIDTH: i32 = 110 * PX;
+const LEADER_WIDTH: i32 = 14 * PX;
 const FACET_GAP: i32 = 10 * PX;
-const MARKER_RADIUS: i32 = 4 * PX;
+const DOT_RADIUS: i32 = 3 * PX;
 
-/// One or more panels with the same axes and one legend.
+/// One or more panels with the same axes.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lines {
     pub(crate) x: Domain,
     pub(crate) y: Quantity,
     pub(crate) series: Vec<LegendEntry>,
     pub(crate) facets: Vec<Facet>,
+    /// A horizontal reference line, such as the capacity.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) limit: Option<Limit>,
 }
 
 /// What the horizontal axis measures.
@@ -52,7 +56,7 @@ pub(crate) enum Domain {
     SecondsOfTrial,
 }
 
-/// An entry of the legend.
+/// The label and color of a series.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct LegendEntry {
     pub(crate) text: String,
@@ -82,24 +86,15 @@ pub(crate) struct Line {
 impl Draw for Lines {
     fn height(&self, width: i32) -> i32 {
         let facet_rows = self.facets().len().div_ceil(self.columns(width));
-        self.legend(width).height() + rows(facet_rows, self.facet_height()) + TITLE_ROW
+        rows(facet_rows, self.facet_height()) + TITLE_ROW
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> Drawn<B> {
-        let legend = self.legend(canvas.width);
-        for (series, (x, y)) in legend.draw(canvas, 0)?.into_iter().enumerate() {
-            let ends = [(x - HALF_SYMBOL, y), (x + HALF_SYMBOL, y)];
-            canvas
-                .area
-                .draw(&PathElement::new(ends, stroke(self.color(series), 2.0)))?;
-            canvas.area.draw(&self.marker(series, (x, y)))?;
-        }
-
         let (x, y) = (self.x_axis(), self.y_axis());
         let columns = self.columns(canvas.width);
         let pitch = (canvas.width + FACET_GAP) / rows(columns, 1);
 
-        let mut top = legend.height();
+        let mut top = 0;
         for row in self.facets().chunks(columns) {
             let bottom = top + self.facet_height();
             for (column, facet) in (0..).zip(row) {
@@ -125,7 +120,7 @@ impl Draw for Lines {
 }
 
 impl Lines {
-    pub(super) fn has_several_facets(&self) -> bool {
+    fn has_several_facets(&self) -> bool {
         self.facets.len() > 1
     }
 
@@ -152,11 +147,6 @@ impl Lines {
         }
     }
 
-    fn legend(&self, width: i32) -> Legend {
-        let series = at_most(MAX_SERIES, &self.series).iter();
-        Legend::new(series.map(|it| it.text.as_str()), width)
-    }
-
     fn color(&self, series: usize) -> RGBColor {
         let tone = self.series.get(series).and_then(|it| it.tone);
         match tone {
@@ -165,10 +155,6 @@ impl Lines {
             Some(tone) => tone.color(),
             None => SERIES[series % MAX_SERIES],
         }
-    }
-
-    fn marker(&self, series: usize, at: Point) -> Polygon<Point> {
-        Shape::ALL[series % MAX_SERIES].at(at, MARKER_RADIUS, self.color(series))
     }
 
     fn x_axis(&self) -> Axis {
@@ -203,6 +189,7 @@ impl Lines {
 
     fn y_axis(&self) -> Axis {
         let values = self.lines().flat_map(Line::samples).map(|it| it.y);
+        let values = values.chain(self.limit.as_ref().map(|limit| limit.at));
         let (lowest, highest) = values.minmax().into_option().unwrap_or_default();
         if self.x == Domain::Quantile {
             return Axis::logarithmic(self.y, lowest.max(MIN_LATENCY), highest);
@@ -226,7 +213,10 @@ impl Lines {
             canvas.write((0, top), HPos::Left, &name)?;
             top += LINE + 6 * PX;
         }
-        let frame = canvas.frame_for(top..self.facet_height() - TICK_ROW, x, y);
+        let mut frame = canvas.frame_for(top..self.facet_height() - TICK_ROW, x, y);
+        if self.x == Domain::Quantile {
+            frame.right = canvas.width - MIN_LABEL_WIDTH - LEADER_WIDTH;
+        }
         let mut panel = canvas.panel(frame, x, y)?;
 
         for &(from, to) in at_most(MAX_INCIDENTS, &facet.incidents) {
@@ -240,6 +230,17 @@ impl Lines {
             canvas.fill(shaded, Tone::Neutral.color().mix(0.15))?;
         }
 
+        if let Some(limit) = &self.limit {
+            canvas.horizontal_limit(&mut panel, limit)?;
+            let [left, right] = [x.low(), x.high()].map(|x| canvas.locate(&panel, (x, limit.at)));
+            canvas.label_line(
+                left,
+                right,
+                &Font::regular(INK).fit(&limit.label, frame.width()),
+            )?;
+        }
+
+        let mut paths = Vec::new();
         for line in facet.lines() {
             let mut samples = line.samples().to_vec();
             if self.x == Domain::Quantile {
@@ -254,32 +255,121 @@ impl Lines {
             }
             let points = samples.iter().map(|it| canvas.locate(&panel, (it.x, it.y)));
             let points = points.dedup().collect_vec();
-            canvas
-                .area
-                .draw(&PathElement::new(points.clone(), stroke(color, 2.0)))?;
-            for at in self.marked_points(line.series, &points, frame) {
-                canvas.area.draw(&self.marker(line.series, at))?;
+            if let [only] = points[..] {
+                canvas
+                    .area
+                    .draw(&Circle::new(only, DOT_RADIUS, color.filled()))?;
             }
+            canvas.area.draw(&PathElement::new(
+                points.clone(),
+                stroke(color, self.thickness(line.series)),
+            ))?;
+            paths.push(Path {
+                series: line.series,
+                points,
+            });
+        }
+        match self.x {
+            Domain::Quantile => self.label_ends(canvas, frame, &paths),
+            Domain::SecondsSinceWrite | Domain::SecondsOfTrial => {
+                self.label_paths(canvas, frame, &paths)
+            }
+        }
+    }
+
+    /// Stacks the series' names to the right of the panel, each as close to its line's end as fits.
+    fn label_ends<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        frame: Frame,
+        paths: &[Path],
+    ) -> Drawn<B> {
+        let series = at_most(MAX_SERIES, &self.series);
+        let max_lines = ((frame.bottom / LINE) as usize / series.len().max(1)).max(1);
+
+        let mut labels = Vec::new();
+        for (index, entry) in series.iter().enumerate() {
+            let own = paths.iter().filter(|path| path.series == index);
+            if let Some(&end) = own.filter_map(|path| path.points.last()).max() {
+                // Break after a comma instead of inside `p99 145 ms`.
+                let font = Font::regular(self.color(index));
+                let phrases = entry.text.split_inclusive([':', ',']);
+                let mut lines = phrases
+                    .flat_map(|phrase| font.wrap(phrase, MIN_LABEL_WIDTH, max_lines))
+                    .collect_vec();
+                if lines.len() > max_lines {
+                    lines = font.wrap(&entry.text, MIN_LABEL_WIDTH, max_lines);
+                }
+                labels.push((end, index, lines));
+            }
+        }
+        labels.sort_by_key(|&((_, y), ..)| y);
+
+        let mut remaining: i32 = labels
+            .iter()
+            .map(|(.., lines)| rows(lines.len(), LINE))
+            .sum();
+        let mut top = 0;
+        for (end, index, lines) in labels {
+            top = (end.1 - LINE / 2).min(frame.bottom - remaining).max(top);
+            let left = frame.right + LEADER_WIDTH;
+            let leader = [end, (left - 2 * PX, top + LINE / 2)];
+            canvas.area.draw(&PathElement::new(
+                leader,
+                stroke(self.color(index).mix(0.4), 1.0),
+            ))?;
+            canvas.write_lines((left, top), HPos::Left, &lines)?;
+
+            top += rows(lines.len(), LINE);
+            remaining -= rows(lines.len(), LINE);
         }
         Ok(())
     }
 
-    /// A few of the points, unless the line needs none. The series take turns, so that each has visible
-    /// markers even where their lines coincide.
-    fn marked_points(&self, series: usize, points: &[Point], frame: Frame) -> Vec<Point> {
-        const MARKERS: i32 = 4;
+    /// Returns a line's width in pixels. Read and write errors often coincide, so the lower line is
+    /// wider and stays visible.
+    fn thickness(&self, series: usize) -> f64 {
+        let is_under_errors = self.x == Domain::SecondsOfTrial
+            && self.color(series) == INK
+            && series < self.series.len().saturating_sub(1);
+        if is_under_errors { 4.0 } else { 2.0 }
+    }
 
-        if self.series.len() == 1 && points.len() > 1 {
-            return Vec::new();
+    /// Writes each series' name next to its line, in the line's color.
+    fn label_paths<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        frame: Frame,
+        paths: &[Path],
+    ) -> Drawn<B> {
+        let mut all = Vec::new();
+        for (series, entry) in at_most(MAX_SERIES, &self.series).iter().enumerate() {
+            let Some(marker) = label_anchor(series, paths, frame, &all) else {
+                continue;
+            };
+            let color = entry.tone.map_or(self.color(series), Tone::ink);
+            let room = (frame.width() / 2).max(MIN_LABEL_WIDTH);
+            all.push(Callout {
+                marker,
+                radius: 2 * PX,
+                lines: Font::regular(color).wrap(&entry.text, room, 3),
+            });
         }
 
-        let spacing = frame.width() / MARKERS;
-        let turn = spacing / rows(self.series.len().clamp(1, MAX_SERIES), 1);
-        let first = frame.left + rows(series % MAX_SERIES, turn) + turn / 2;
-
-        let nearest = |target: i32| points.iter().min_by_key(|(x, _)| (x - target).abs());
-        let marked = (0..MARKERS).filter_map(|marker| nearest(first + marker * spacing));
-        marked.copied().dedup().collect()
+        let segments = paths.iter().flat_map(|path| path.points.array_windows());
+        let callouts = Callouts {
+            all,
+            bounds: Frame {
+                top: frame.top - LINE * 3 / 4,
+                right: canvas.width,
+                ..frame
+            },
+            avoided: segments
+                .flat_map(|&[from, to]| frames_along(from, to))
+                .collect(),
+            background: PAPER,
+        };
+        callouts.draw(canvas).map(drop)
     }
 }
 
@@ -300,6 +390,42 @@ impl Line {
         let reached = self.samples().iter().find(|it| it.x > 0.0 && it.y < half)?;
         Some(reached.x)
     }
+}
+
+/// A line in canvas coordinates.
+struct Path {
+    series: usize,
+    points: Vec<Point>,
+}
+
+/// Returns the point of a series that is farthest from other lines, axes, and earlier labels.
+fn label_anchor(series: usize, paths: &[Path], frame: Frame, earlier: &[Callout]) -> Option<Point> {
+    const MAX_CANDIDATES: usize = 60;
+    /// More room than this doesn't make a label any clearer.
+    const AMPLE: i32 = 50 * PX;
+
+    let (own, others): (Vec<&Path>, Vec<&Path>) =
+        paths.iter().partition(|path| path.series == series);
+    let candidates = own
+        .iter()
+        .flat_map(|path| &path.points)
+        .copied()
+        .collect_vec();
+
+    let room = |&(x, y): &Point| {
+        let distance = |(other_x, other_y): Point| (x - other_x).abs() / 3 + (y - other_y).abs();
+        let to_lines = others
+            .iter()
+            .flat_map(|path| &path.points)
+            .map(|&point| distance(point));
+        let to_labels = earlier.iter().map(|callout| distance(callout.marker));
+        let to_axes = [frame.bottom - y, x - frame.left, frame.right - x];
+        3 * to_lines.fold(AMPLE, i32::min)
+            + to_labels.fold(AMPLE, i32::min)
+            + to_axes.into_iter().fold(AMPLE, i32::min)
+    };
+    let step = candidates.len() / MAX_CANDIDATES + 1;
+    candidates.into_iter().step_by(step).max_by_key(room)
 }
 
 /// 1 for 90%, 2 for 99%, and so on.

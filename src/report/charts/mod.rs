@@ -21,6 +21,7 @@ pub(crate) mod setting;
 mod shape;
 pub mod story;
 mod style;
+pub(crate) mod table;
 pub(crate) mod trade_off;
 mod typography;
 pub mod values;
@@ -58,6 +59,7 @@ pub enum Plot {
     Map(map::Map),
     Lines(lines::Lines),
     Bars(bars::Bars),
+    Table(table::BarTable),
     Heatmap(heatmap::Heatmap),
     Setting(setting::Setting),
     TradeOff(trade_off::TradeOff),
@@ -81,14 +83,13 @@ impl Chart {
     pub fn for_bars(title: &str, values: impl IntoIterator<Item = NamedValue>) -> Chart {
         let bars = values.into_iter().map(|value| bars::Bar {
             name: value.name,
-            value: Some(values::Value {
+            value: values::Value {
                 bounds: None,
                 number: Some(values::for_drawing(value.number)),
                 is_at_least: false,
                 text: value.text,
                 interval: String::new(),
-            }),
-            ..bars::Bar::default()
+            },
         });
 
         Chart {
@@ -133,8 +134,8 @@ impl Chart {
 
     pub(crate) fn is_wide(&self) -> bool {
         match &self.plot {
-            Plot::Map(_) | Plot::Story(_) => true,
-            Plot::Lines(lines) => lines.has_several_facets(),
+            Plot::Map(_) | Plot::Story(_) | Plot::Table(_) => true,
+            Plot::Lines(lines) => lines.x == lines::Domain::SecondsOfTrial,
             _ => false,
         }
     }
@@ -157,6 +158,7 @@ impl Draw for Plot {
             Plot::Map(plot) => plot.height(width),
             Plot::Lines(plot) => plot.height(width),
             Plot::Bars(plot) => plot.height(width),
+            Plot::Table(plot) => plot.height(width),
             Plot::Heatmap(plot) => plot.height(width),
             Plot::Setting(plot) => plot.height(width),
             Plot::TradeOff(plot) => plot.height(width),
@@ -170,6 +172,7 @@ impl Draw for Plot {
             Plot::Map(plot) => plot.draw(canvas),
             Plot::Lines(plot) => plot.draw(canvas),
             Plot::Bars(plot) => plot.draw(canvas),
+            Plot::Table(plot) => plot.draw(canvas),
             Plot::Heatmap(plot) => plot.draw(canvas),
             Plot::Setting(plot) => plot.draw(canvas),
             Plot::TradeOff(plot) => plot.draw(canvas),

@@ -10,24 +10,12 @@ use super::layout::Point;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Shape {
-    Circle,
     Square,
-    Triangle,
     Diamond,
-    InvertedTriangle,
     Star,
 }
 
 impl Shape {
-    pub(super) const ALL: [Shape; 6] = [
-        Shape::Circle,
-        Shape::Square,
-        Shape::Triangle,
-        Shape::Diamond,
-        Shape::InvertedTriangle,
-        Shape::Star,
-    ];
-
     /// The filled shape. It looks about as large as a circle of this radius.
     pub(super) fn at(
         self,
@@ -37,11 +25,8 @@ impl Shape {
     ) -> Polygon<Point> {
         // The first corner is this share of a turn from the top.
         let (corners, rotation, scale) = match self {
-            Shape::Circle => (16, 0.0, 1.0),
             Shape::Square => (4, 0.125, 1.3),
-            Shape::Triangle => (3, 0.0, 1.4),
             Shape::Diamond => (4, 0.0, 1.3),
-            Shape::InvertedTriangle => (3, 0.5, 1.4),
             Shape::Star => (10, 0.0, 1.5),
         };
 

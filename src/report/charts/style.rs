@@ -29,7 +29,7 @@ const FAILED: RGBColor = RGBColor(0xa0, 0x1a, 0x58);
 pub(super) const SEA: RGBColor = RGBColor(0xf4, 0xf7, 0xfa);
 pub(super) const GROUND: RGBColor = RGBColor(0xdf, 0xe5, 0xeb);
 
-const GREEN: RGBColor = RGBColor(0x00, 0x8a, 0x63);
+pub(super) const GREEN: RGBColor = RGBColor(0x00, 0x8a, 0x63);
 const GOLD: RGBColor = RGBColor(0xb0, 0x85, 0x00);
 const VIOLET: RGBColor = RGBColor(0x82, 0x50, 0xdf);
 

@@ -99,6 +99,28 @@ impl Draw for TradeOff {
 }
 
 impl TradeOff {
+    /// Returns true if the cases spread out in both directions. If they line up along one axis, the
+    /// plot adds nothing to a table.
+    pub(crate) fn separates_cases(&self) -> bool {
+        const MIN_POSITIONS: usize = 3;
+        /// Closer dots, in percent of an axis, count as one position.
+        const MIN_GAP: i32 = 5;
+
+        let spreads_out = |dimension: &Dimension, value: fn(&NamedDot) -> &Value| {
+            let axis = dimension.axis(self.cases.iter().map(value));
+            let numbers = self
+                .cases
+                .iter()
+                .map(|case| value(case).number.unwrap_or(f64::INFINITY));
+            let mut positions: Vec<i32> =
+                numbers.map(|number| axis.map(&number, (0, 100))).collect();
+            positions.sort_unstable();
+            positions.dedup_by(|next, kept| *next - *kept < MIN_GAP);
+            positions.len() >= MIN_POSITIONS
+        };
+        spreads_out(&self.x, |case| &case.x) && spreads_out(&self.y, |case| &case.y)
+    }
+
     /// More names need more room.
     fn bottom(&self) -> i32 {
         TOP + rows(self.cases.len().clamp(9, 18), 28 * PX)

@@ -22,9 +22,11 @@ pub struct Excerpt {
 impl Excerpt {
     /// `notes` are the warnings about the scenario.
     pub fn new(summary: &RunSummary, illustrations: &Illustrations, notes: &[String]) -> Excerpt {
+        let charts = gallery::drawn_charts(illustrations)
+            .filter(|chart| !matches!(chart.plot, charts::Plot::Map(_)));
         let details = html! {
             (overview::impacts_and_paths(illustrations))
-            (gallery::gallery(illustrations))
+            (gallery::gallery(charts))
             (overview::setup(&summary.setup, notes))
             (folds::results(summary, illustrations))
             (folds::by_location(illustrations.by_location.as_ref()))

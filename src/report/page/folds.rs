@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use serde::Deserialize;
 
+use super::gallery::drawing;
 use super::tables::{Intervals, blocks, table};
 use crate::TABLES;
 use crate::charts::{Chart, Plot};
@@ -34,6 +35,16 @@ pub(super) fn results(summary: &RunSummary, illustrations: &Illustrations) -> Ma
                 }
                 p .legend { (summary.legend.join(" · ")) }
             }
+        }
+    }
+}
+
+pub(super) fn chart(chart: &Chart) -> Markup {
+    html! {
+        details {
+            summary { (chart.title) }
+            p .subtitle dir="auto" { (chart.subtitle) }
+            (drawing(chart))
         }
     }
 }

@@ -6,10 +6,14 @@ use super::prose::heading;
 use crate::charts::{Chart, Plot};
 use crate::summary::illustration::{CHART_NAMES, Illustrations};
 
-/// All charts but the map. Wide ones each take a row. The others share rows.
-pub(super) fn gallery(illustrations: &Illustrations) -> Markup {
+/// Returns the charts that a page draws. It shows the comparison as an HTML table instead.
+pub(super) fn drawn_charts(illustrations: &Illustrations) -> impl Iterator<Item = &Chart> {
     let all = illustrations.charts.iter().take(CHART_NAMES.len());
-    let charts = all.filter(|it| !matches!(it.plot, Plot::Map(_)));
+    all.filter(|chart| !matches!(chart.plot, Plot::Table(_)))
+}
+
+/// Lays out charts. Wide ones each take a row, and the others share rows.
+pub(super) fn gallery<'a>(charts: impl Iterator<Item = &'a Chart>) -> Markup {
     let (wide, narrow): (Vec<&Chart>, Vec<&Chart>) = charts.partition(|it| it.is_wide());
 
     // In rows of three, the fourth would be left alone.

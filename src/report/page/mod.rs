@@ -16,9 +16,9 @@ use maud::{DOCTYPE, Markup, html};
 use serde::Deserialize;
 use thiserror::Error;
 
-use crate::charts::{self, Chart};
+use crate::charts::{self, Chart, Plot};
 use crate::part::Part;
-use crate::summary::illustration::Illustrations;
+use crate::summary::illustration::{Illustrations, Lead};
 use crate::summary::{Fact, RunSummary, Table, unbroken};
 use crate::text::grid::shorten;
 pub use excerpt::Excerpt;
@@ -114,16 +114,22 @@ impl PageContent {
         shorten(name, MAX_QUESTION_CHARACTERS)
     }
 
-    /// The summary or, without a run, the first finding of `why`.
-    fn lines(&self) -> &[String] {
-        match &self.summary {
-            Some(summary) => &summary.lines,
-            None => self
-                .parts
-                .first()
-                .and_then(|it| it.lines.get(..1))
-                .unwrap_or_default(),
+    /// Returns the summary or, without a run, the cause and the best fix that `why` found.
+    fn lines(&self) -> Vec<String> {
+        if let Some(summary) = &self.summary {
+            return summary.lines.clone();
         }
+
+        let cause = self.parts.first().and_then(|story| match story.chart {
+            Some(_) => Some(&story.title),
+            None => story.lines.first(),
+        });
+        let fixes = self.parts.iter().skip(1).find(|part| part.table.is_some());
+        cause
+            .into_iter()
+            .chain(fixes.and_then(|fixes| fixes.lines.first()))
+            .cloned()
+            .collect()
     }
 
     fn main(&self) -> Markup {
@@ -138,10 +144,11 @@ impl PageContent {
                     p .brand { "Simulated by " b { "edgelag" } }
                     h1 dir="auto" { (self.name()) }
                     @if !question.is_empty() { p .question dir="auto" { (unbroken(&question)) } }
-                    (overview::summary_lines(self.lines()))
+                    (overview::summary_lines(&self.lines()))
                 }
                 (self.evidence())
                 div .folds {
+                    @for chart in self.other_charts(true) { (folds::chart(chart)) }
                     (folds::by_location(self.illustrations.by_location.as_ref()))
                     (folds::all_metrics(&self.all_metrics))
                     (folds::scenario(&self.resolved, &self.variants))
@@ -160,21 +167,51 @@ impl PageContent {
         }
     }
 
-    /// Everything between the summary and the folds.
+    /// Returns the charts that don't open the report, and that are folded away or not.
+    fn other_charts(&self, is_folded: bool) -> impl Iterator<Item = &Chart> {
+        let lead = self.illustrations.lead_charts();
+        gallery::drawn_charts(&self.illustrations).filter(move |chart| {
+            !lead.contains(chart) && self.illustrations.is_folded(chart) == is_folded
+        })
+    }
+
+    /// Lays out everything between the summary and the folds, starting with the answer.
     fn evidence(&self) -> Markup {
         let illustrations = &self.illustrations;
-        let setup = self.summary.as_ref().map_or(&self.setup, |it| &it.setup);
+        let facts = self
+            .summary
+            .as_ref()
+            .map_or(&self.setup, |summary| &summary.setup);
 
-        html! {
-            div .overview {
-                (overview::map(illustrations))
-                (overview::setup(setup, &self.warnings))
-            }
+        let setup = overview::setup(facts, &self.warnings);
+        let lead = gallery::gallery(illustrations.lead_charts().into_iter());
+        let parts = html! { @for section in &self.parts { (part(section)) } };
+        let results = html! {
+            @if let Some(summary) = &self.summary { (folds::results(summary, illustrations)) }
+        };
+        let details = html! {
             (overview::tiles(&illustrations.tiles))
             (overview::impacts_and_paths(illustrations))
-            @for section in &self.parts { (part(section)) }
-            (gallery::gallery(illustrations))
-            @if let Some(summary) = &self.summary { (folds::results(summary, illustrations)) }
+        };
+        let others = gallery::gallery(self.other_charts(false));
+
+        html! {
+            @match illustrations.lead {
+                // Without a run, the explanation is the answer.
+                _ if self.summary.is_none() => { (parts) div .overview { div .answer { (lead) } (setup) } }
+                Lead::Map => {
+                    div .overview { div .answer { (overview::map(illustrations)) } (setup) }
+                    (details) (parts) (others) (results)
+                }
+                Lead::Story | Lead::Timeline | Lead::Capacity => {
+                    div .overview { div .answer { (lead) } (setup) }
+                    (parts)
+                    @if illustrations.lead == Lead::Capacity { (results) (others) (details) }
+                    @else { (details) (others) (results) }
+                }
+                Lead::Sweep => { div .answer { (lead) } (results) (setup) (details) (parts) (others) }
+                Lead::Table => { div .answer { (results) } (setup) (details) (parts) (others) }
+            }
         }
     }
 }
@@ -186,6 +223,18 @@ fn part(part: &Part) -> Markup {
         && chart.title == part.title
     {
         return gallery::figure(chart);
+    }
+
+    if let Some(chart) = &part.chart
+        && matches!(chart.plot, Plot::Table(_))
+    {
+        return html! {
+            section .fixes {
+                (heading(&part.title, &chart.subtitle))
+                (gallery::drawing(chart))
+                @for line in &part.lines { p dir="auto" { (with_code(line)) } }
+            }
+        };
     }
 
     html! {

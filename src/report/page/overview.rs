@@ -9,7 +9,7 @@ use super::tables::class_of_mark;
 use crate::charts::Plot;
 use crate::charts::values::Value;
 use crate::summary::illustration::Illustrations;
-use crate::summary::illustration::single_run::{RequestPath, Stop, Tile};
+use crate::summary::illustration::single_run::{RequestPath, Stop, Tile, Trend};
 use crate::summary::{Fact, unbroken};
 use crate::text::format::capitalized;
 
@@ -67,7 +67,13 @@ fn tile(tile: &Tile) -> Markup {
             span { (tile.label) }
             b { (unbroken(text)) @if let Some(mark) = tile.mark { " " (mark.symbol()) } }
             div {
-                @if let Some(it) = &tile.change { small .change { (unbroken(it)) } }
+                @if let Some(change) = &tile.change {
+                    @match tile.trend {
+                        Some(Trend::Better) => small .better { (unbroken(change)) " · better" },
+                        Some(Trend::Worse) => small .worse { (unbroken(change)) " · worse" },
+                        None => small { (unbroken(change)) },
+                    }
+                }
                 @if let Some(it) = &tile.threshold { small { "must be " (unbroken(it)) } }
                 @if !interval.is_empty() { small { "95% CI " (unbroken(interval)) } }
             }

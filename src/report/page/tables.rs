@@ -6,6 +6,7 @@
 use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
 
+use crate::charts::table::Gauge;
 use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow, unbroken};
 use crate::text::format::capitalized;
 use crate::text::grid::Grid;
@@ -130,9 +131,20 @@ fn cell(cell: &TableCell, column: &TableColumn, intervals: Intervals) -> Markup 
     html! {
         td class=[class] title=[tooltip(cell, intervals)] {
             span { (unbroken(&cell.marked_text())) }
+            @if let Some(gauge) = cell.gauge { (bar(gauge)) }
             @if intervals == Intervals::BelowValues && !cell.interval.is_empty() {
                 small { (unbroken(&cell.interval)) }
             }
+        }
+    }
+}
+
+fn bar(gauge: Gauge) -> Markup {
+    let percent = |fraction: f64| format!("{:.1}%", 100.0 * fraction.clamp(0.0, 1.0));
+    html! {
+        svg .gauge aria-hidden="true" {
+            rect y="3" width=(percent(gauge.value)) height="8" {}
+            @if let Some(x) = gauge.threshold.map(percent) { line x1=(x) x2=(x) y2="14" {} }
         }
     }
 }

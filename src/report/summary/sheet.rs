@@ -198,6 +198,29 @@ impl<'a> Sheet<'a> {
         sheet
     }
 
+    /// Lists the only case's `fixed` metrics in order, even those without a value, followed by any
+    /// others that the scenario asks for.
+    pub(super) fn fixed(run: &DecidedRun<'a>, fixed: &[MetricKey]) -> Sheet<'a> {
+        let mut requested = metrics(run, Extent::Usual);
+        requested.retain(|(_, role)| !matches!(role, Role::Default | Role::Harm));
+
+        let mut all = Vec::new();
+        for &metric in fixed {
+            let selector = MetricSelector::from(metric);
+            if let Some(index) = requested.iter().position(|(other, _)| *other == selector) {
+                all.push(requested.remove(index));
+            } else {
+                let sides = by_side(&run.cases(), selector);
+                all.extend(sides.into_iter().map(|side| (side, Role::Shown)));
+            }
+        }
+        all.extend(requested);
+
+        let mut sheet = Sheet::fill(run, Axis::Single, vec![Subject::default()], all);
+        sheet.merge_sides();
+        sheet
+    }
+
     /// The only case by phase if it has faults or peaks, or else by namespace if clients read
     /// several. `self` must be [`Sheet::new`].
     pub(super) fn breakdown(&self, run: &DecidedRun<'a>, extent: Extent) -> Option<Sheet<'a>> {

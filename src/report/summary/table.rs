@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_experiment::Status;
 
+use crate::charts::table::Gauge;
 use crate::text::grid::{Cell, Grid};
 
 /// A table whose texts are ready to be shown.
@@ -62,6 +63,9 @@ pub struct TableCell {
     /// Its 95% confidence interval, such as `24–26%`; empty if that is unknown or within rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
+    /// Its bar, if the table compares cases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) gauge: Option<Gauge>,
 }
 
 /// A verdict beside a name or a value.

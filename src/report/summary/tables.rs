@@ -10,6 +10,8 @@ use super::sheet::{Axis, Cell, Role, Series, Sheet};
 use super::table::{Mark, Table, TableCell, TableColumn, TableRow};
 use super::verdict::used;
 use super::{DecidedRun, Extent};
+use crate::charts::table::Gauge;
+use crate::charts::values::for_drawing;
 use crate::text::format::capitalized;
 use crate::text::numbers::{UNCERTAIN, amount, limit};
 
@@ -25,7 +27,7 @@ const MAX_GRIDS: usize = 3;
 const PERCENTILES: [Stat; 5] = [Stat::P50, Stat::P90, Stat::P99, Stat::P99_9, Stat::Max];
 
 /// Follows the name of a latency if many requests fail.
-const FOOTNOTE: char = '*';
+pub(super) const FOOTNOTE: char = '*';
 
 /// The tables of a run. `breakdown` must be that of the sheet.
 pub(super) fn usual(run: &DecidedRun, sheet: &Sheet, breakdown: Option<&Sheet>) -> Vec<Table> {
@@ -311,12 +313,10 @@ impl<'a> Layout<'a> {
                 ""
             };
             let mut cells = vec![TableCell::plain(mechanism.to_owned())];
-            cells.extend(
-                self.sheet
-                    .series
-                    .iter()
-                    .map(|it| self.cell_of_subject(it, subject)),
-            );
+            cells.extend(self.sheet.series.iter().map(|series| TableCell {
+                gauge: self.gauge(series, subject, subjects),
+                ..self.cell_of_subject(series, subject)
+            }));
 
             rows.push(TableRow {
                 mark: self.mark(subject),
@@ -345,6 +345,32 @@ impl<'a> Layout<'a> {
         ];
         table.corner = capitalized(&notes.into_iter().flatten().join(", "));
         table
+    }
+
+    /// Scales a case's value and threshold to the largest of those in its column.
+    fn gauge(&self, series: &Series, case: usize, listed: &[usize]) -> Option<Gauge> {
+        if self.is_verbose || self.sheet.axis != Axis::Cases {
+            return None;
+        }
+
+        let value_of = |case: usize| Some(series.cells[case].value.as_ref().ok()?.value());
+        let limit = match series.role {
+            Role::Threshold(threshold) => Some(threshold.limit),
+            _ => None,
+        };
+        let values = listed
+            .iter()
+            .filter_map(|&case| value_of(case))
+            .chain(limit);
+        let full = values
+            .filter(|value| value.is_finite())
+            .fold(f64::MIN_POSITIVE, f64::max);
+
+        let fraction = |value: f64| for_drawing((value / full).min(1.0));
+        Some(Gauge {
+            value: fraction(value_of(case)?),
+            threshold: limit.map(fraction),
+        })
     }
 
     /// A grid for each metric; `None` unless two numbers vary, and few metrics do.

@@ -35,6 +35,8 @@ enum Request {
     Check(ScenarioText),
     /// Applies a choice of the builder to the text of a scenario.
     Change(builder::Change),
+    /// Searches for the TTL or machine count that meets the builder's SLO.
+    Solve(builder::Solve),
     /// Runs a scenario.
     Run(run::RunRequest),
     /// Records what happens to one key, for the moving world.
@@ -59,6 +61,7 @@ fn try_to_answer(request: &[u8]) -> Result<Vec<u8>, RequestError> {
     let answer = match serde_json::from_slice(request)? {
         Request::Check(scenario) => to_json(&check::check(&scenario)),
         Request::Change(change) => to_json(&builder::change(&change)?),
+        Request::Solve(request) => to_json(&builder::solve(&request)?),
         Request::Run(request) => to_json(&run::run(&request)?),
         Request::Record(scenario) => to_json(&explain::record_world(&scenario)?),
         Request::Reads(readers) => to_json(&reads::simulate(readers)?),
@@ -85,6 +88,7 @@ pub(crate) fn failure(reason: &impl Display) -> Vec<u8> {
 /// invalid ones.
 pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
+        Request::Solve(request) => request.scenario,
         Request::Run(request) => request.scenario,
         Request::Record(scenario) => scenario,
         Request::Explain(read) => read.scenario,

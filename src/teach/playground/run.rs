@@ -20,7 +20,7 @@ pub(super) struct RunRequest {
     trials: Option<u32>,
     /// What the page showed before the last change.
     baseline: Option<Illustrations>,
-    /// Whether the map has the builder's cities, even if they are empty.
+    /// Whether to show the builder's fixed tiles, and its cities even if they're empty.
     #[serde(default)]
     is_editable: bool,
     /// The result files to return. Those that the run does not have are omitted.
@@ -53,7 +53,11 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
 
     Ok(results.with_bundle(|bundle| {
         let decision = bundle.decision();
-        let baseline = bundle.illustrations(&decision);
+        let baseline = if request.is_editable {
+            bundle.builder_illustrations(&decision)
+        } else {
+            bundle.illustrations(&decision)
+        };
 
         let mut shown = baseline.clone();
         if let Some(earlier) = &request.baseline {
@@ -78,12 +82,9 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
 
 impl RunRequest {
     fn options(&self) -> Options<'_> {
-        let mut options = Options::new().name(&self.scenario.name);
+        let mut options = self.scenario.options();
         if let Some(trials) = self.trials {
             options = options.trials(trials);
-        }
-        for (name, text) in &self.scenario.inputs {
-            options = options.file(name, text.as_str());
         }
         options
     }

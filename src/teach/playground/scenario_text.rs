@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_api::Options;
 use edgelag_base::SourceFile;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::LoadError;
@@ -29,6 +30,15 @@ impl ScenarioText {
     pub(crate) fn load(&self) -> Result<Scenario, LoadError> {
         let open = |name: &str| self.open(name);
         edgelag_scenario::load(&self.file_name(), self.text.as_bytes(), &[], &open)
+    }
+
+    /// Returns run options with the scenario's name and input files.
+    pub(crate) fn options(&self) -> Options<'_> {
+        let mut options = Options::new().name(&self.name);
+        for (name, text) in &self.inputs {
+            options = options.file(name, text.as_str());
+        }
+        options
     }
 
     /// Opens a file that the scenario names. The loader puts the error into its own message.

@@ -22,14 +22,14 @@ use serde::Serialize;
 use thiserror::Error;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
-use edgelag_explain::{KeyTimeline, ReadSelector, Selection, pick};
+use edgelag_explain::{KeyTimeline, ReadSelector, Selection, pick, pick_typical_flow};
 use edgelag_model::case::Case;
 use edgelag_sim::{
     History, Step, StepKind, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
 };
 
 use period::Period;
-use story::Story;
+use story::{FeaturedRead, Story};
 
 /// A recording has at most this many steps of the trace. If a part of a trial has more, the
 /// recording ends earlier.
@@ -85,7 +85,8 @@ pub struct RecordingSelector {
     pub key: Option<(NamespaceIx, KeyId)>,
     /// Start and end; by default, they enclose an instructive stale read of the key.
     pub period: Option<(Time, Time)>,
-    /// The read to show instead of an instructive one, selected as by `edgelag why`.
+    /// The read to show instead of an instructive one, selected as by `edgelag why`. Given a
+    /// key and a period, its location and start time must match exactly.
     pub read: Option<ReadSelector>,
 }
 
@@ -141,14 +142,22 @@ fn select_story(
             namespace,
             key,
             period,
-            read: None,
+            read: selector.read.and_then(FeaturedRead::from_selector),
         });
     }
 
-    let history = history(case, trial, selector.key)?;
-    let selected = selector
-        .read
-        .and_then(|read| story_of_read(&history, &read));
+    let (history, flows) = if let Some((namespace, key)) = selector.key {
+        (trace_key(case, trial, namespace, key)?.history, Vec::new())
+    } else {
+        let (observations, history) = record_trial(case, trial)?;
+        (history, observations.flows)
+    };
+
+    let selected = match selector.read {
+        Some(read) => story_of_read(&history, &read),
+        None => pick_typical_flow(&history.failed_flows, &flows)
+            .and_then(|flow| story::around_flow(&history, &flow)),
+    };
     let Some(mut story) = selected.or_else(|| story::choose(&history)) else {
         return Err(RecordingError::NoWrites);
     };
@@ -166,20 +175,6 @@ fn story_of_read(history: &History, selector: &ReadSelector) -> Option<Story> {
         Selection::Nothing(_) => return None,
     };
     story::around(history, &history.records[position])
-}
-
-/// The operations on one key, or on all keys.
-fn history(
-    case: &Case,
-    trial: u32,
-    key: Option<(NamespaceIx, KeyId)>,
-) -> Result<History, TrialError> {
-    if let Some((namespace, key)) = key {
-        return Ok(trace_key(case, trial, namespace, key)?.history);
-    }
-
-    let (_, history) = record_trial(case, trial)?;
-    Ok(history)
 }
 
 impl Recording {

@@ -4,8 +4,8 @@
 use itertools::Itertools;
 
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_explain::pick_typical;
-use edgelag_sim::{History, Record};
+use edgelag_explain::{ReadSelector, pick_typical};
+use edgelag_sim::{FailedFlow, History, Record};
 
 use super::period::Period;
 
@@ -24,6 +24,15 @@ pub(super) struct Story {
 pub(super) struct FeaturedRead {
     pub(super) location: LocationIx,
     pub(super) begun: Time,
+}
+
+impl FeaturedRead {
+    pub(super) fn from_selector(selector: ReadSelector) -> Option<FeaturedRead> {
+        Some(FeaturedRead {
+            location: selector.location?,
+            begun: selector.at?,
+        })
+    }
 }
 
 impl Story {
@@ -88,6 +97,16 @@ pub(super) fn choose(history: &History) -> Option<Story> {
 /// Frames a read and the first write that it missed, or else the last write before it.
 pub(super) fn around(history: &History, read: &Record) -> Option<Story> {
     KeyHistory::new(history.of_key(read.namespace, read.key)).story(read, read.ended())
+}
+
+/// Frames the last stale read of a failed flow, if it has one.
+pub(super) fn around_flow(history: &History, flow: &FailedFlow) -> Option<Story> {
+    let read = flow
+        .attempts
+        .iter()
+        .flatten()
+        .rfind(|attempt| attempt.staleness().is_some())?;
+    around(history, read)
 }
 
 /// When the first write that a stale read missed had committed; `None` for other operations.

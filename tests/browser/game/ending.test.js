@@ -9,9 +9,9 @@ import { Game } from "./game.js";
 
 const CACHE_LESSONS = [
   "05-what-a-ttl-costs",
-  "06-which-ttl",
+  "06-deleted-file",
   "07-do-tiers-add",
-  "10-ttl-purge-or-both",
+  "08-my-own-write",
 ];
 
 test("the ending names edgelag and links to the lessons about caches", async (t) => {

@@ -81,7 +81,6 @@ class Playthrough {
 
   async finishAndShare() {
     const { game } = this;
-    await this.step("next", " 0% of answers are old");
     await this.step("next", "You caught the old value.");
     await this.step("send", "You caught the old value.");
 

@@ -11,7 +11,7 @@ test("a page with the WebAssembly engine shows the same report as the server", a
   const playground = await Playground.open(t, { files });
 
   async function reportAfterChange() {
-    await playground.choose("Edge cache", "60 s TTL");
+    await playground.choose("Cache TTL", "60s");
     return {
       summary: await playground.first("#summary").innerHTML(),
       evidence: await playground.first("#charts").innerHTML(),

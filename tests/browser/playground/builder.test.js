@@ -39,7 +39,7 @@ for (const screen of [DESKTOP, DARK_PHONE]) {
     await playground.choose("Write quorum (W)", "2");
     assert.match(await staleTile(), /^Stale reads never was /);
 
-    await playground.choose("Edge cache", "10 s TTL");
+    await playground.choose("Cache TTL", "10s");
     assert.match(await staleTile(), /^Stale reads \d+% was never/);
 
     await playground.choose("Fault", "Partition Asia");
@@ -69,18 +69,19 @@ test("the keyboard changes the system, Back undoes it, and the link restores it"
   const first = await playground.text("#summary");
 
   // The second key works only if the focus has survived the first change.
-  await playground.first("[name='Edge cache']:checked").press("ArrowRight");
+  await playground.first("[name=Replication]:checked").press("ArrowRight");
   await playground.waitForRun();
   await page.keyboard.press("ArrowRight");
   await playground.waitForRun();
   const last = await playground.text("#summary");
-  assertIncludes(last, "up to 60 s");
+  assertIncludes(await playground.text(".request-path"), "consensus");
+  assert.notEqual(last, first);
 
   const link = page.url();
   await page.goBack();
   await page.goBack();
   await playground.waitForText("#summary", first);
-  assert.equal(await playground.first("[name='Edge cache']:checked").inputValue(), "None");
+  assert.equal(await playground.first("[name=Replication]:checked").inputValue(), "Primary");
 
   await playground.load(link);
   assert.equal(await playground.text("#summary"), last);
@@ -113,8 +114,8 @@ for (const [name, act] of Object.entries(LINK_ACTIONS)) {
   test(`a link that is still being ${name} does not undo a later navigation`, async (t) => {
     const playground = await Playground.open(t);
     const { page } = playground;
-    await playground.choose("Edge cache", "10 s TTL");
-    await playground.choose("Edge cache", "60 s TTL");
+    await playground.choose("Cache TTL", "10s");
+    await playground.choose("Cache TTL", "60s");
 
     const link = await page.evaluateHandle(holdNextLink);
     await act(playground);
@@ -169,9 +170,12 @@ async function clickAtRandom(count) {
   }).observe(document.documentElement, { subtree: true, childList: true, attributes: true });
 
   for (let click = 0; click < count; click += 1) {
-    const input = pick(all("#controls :is(fieldset input, select)"));
+    const input = pick(all("#controls :is(fieldset input, select, [data-label$=TTL] input)"));
     if (input.matches("select")) {
       input.value = pick([...input.querySelectorAll(":enabled")]).value;
+      input.dispatchEvent(new Event("change", { bubbles: true }));
+    } else if (input.type === "text") {
+      input.value = pick(["", "10", "60s", "5min"]);
       input.dispatchEvent(new Event("change", { bubbles: true }));
     } else {
       input.click();

@@ -30,12 +30,31 @@ export class Playground extends Tab {
     await this.first(FINISHED).waitFor();
   }
 
-  /** Clicks a choice of a control, and waits for the result. */
+  control(label) {
+    return this.first(`#controls [data-label="${label}"]`);
+  }
+
+  /** Clicks a choice or enters text, and waits for the result. */
   async choose(label, choice) {
-    const control = this.first(`#controls [data-label="${label}"]`);
-    if (await control.locator("select").count()) await control.selectOption(choice);
-    else await control.locator(`[value="${choice}"]`).click();
+    const control = this.control(label);
+    if (await control.locator("select").count()) {
+      await control.selectOption(choice);
+    } else if (await control.getByRole("textbox").count()) {
+      await control.fill(choice);
+      await this.page.keyboard.press("Enter");
+    } else {
+      await control.locator(`[value="${choice}"]`).click();
+    }
     await this.waitForRun();
+  }
+
+  async solve(button) {
+    await this.control(button).click();
+    await this.waitForRun();
+  }
+
+  tile(name) {
+    return this.text(`#tiles li:has-text('${name}')`);
   }
 
   async clickOnMap(location) {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { SMALL } from "../support/edgelag.js";
+import { PHONE } from "../support/browser.js";
+import { Folder, SMALL } from "../support/edgelag.js";
 import { Playground } from "./playground.js";
 
 test("a search finds an example, using only the keyboard", async (t) => {
@@ -57,4 +58,16 @@ test("a scenario can refer to other files", async (t) => {
   const playground = await Playground.open(t, { files });
   assert.match(await playground.text(".setup"), /3 trials/);
   playground.assertQuiet();
+});
+
+test("the game, the lessons, and the builder link to each other", async (t) => {
+  const tab = await Playground.blank(t, PHONE);
+  const follow = (name) => tab.page.getByRole("link", { name, exact: true }).click();
+  await tab.page.goto(await new Folder().serve(t));
+
+  await follow("Lessons");
+  await tab.first("#lesson").waitFor();
+  await follow("Game");
+  await follow("Build a system");
+  await tab.waitForText("#title", "My system");
 });

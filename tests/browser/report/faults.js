@@ -10,9 +10,10 @@ export function findFaults(screenWidth) {
   const box = (node) => node.getBoundingClientRect();
 
   function checkStart() {
-    const map = document.querySelector(".overview figure");
-    if (screenWidth > 1000 && box(map).bottom > 900)
-      faults.add(`the map ends at ${box(map).bottom} px, below the first screen`);
+    // A table or a timeline grows with its cases, so only its start has to fit.
+    const { top, bottom } = box(document.querySelector(".answer"));
+    if (screenWidth > 1000 && Math.min(bottom, top + 480) > 900)
+      faults.add(`the answer starts at ${top} px, and misses the first screen`);
     if (document.querySelector("script, img, iframe, object, embed"))
       faults.add("a name became markup");
   }

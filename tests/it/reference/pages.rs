@@ -69,7 +69,8 @@ Every run has a map. The other charts depend on its question.
 | File | Shows | Data |
 |---|---|---|
 | `map.svg` | Clients, caches, replicas, links and faults; a diagram within one region or without coordinates | `summary.csv` |
-| `comparison-1.svg` to `comparison-3.svg` | One metric across the cases: a curve for one setting, a grid for two, or else bars | `summary.csv` |
+| `comparison-1.svg` to `comparison-3.svg` | One metric across the cases: a curve for one setting, or a grid for two | `summary.csv` |
+| `comparison.svg` | The table of cases, with bars and thresholds | `summary.csv` |
 | `trade-off.svg` | Systems or variants by two metrics | `summary.csv` |
 | `staleness.svg` | The share of locations that can still return the old value, by time since a write | `visibility.csv`, source `locations` |
 | `latency.svg` | Latency by percentile, up to p99.9 | `latency.csv` |

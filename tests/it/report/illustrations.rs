@@ -194,6 +194,8 @@ fn a_trade_off_shows_the_threshold_that_rejects_cases() {
         'namespace.kv.cache.edge.ttl' = '5s'
         [variant.near]
         'namespace.kv.replicas' = ['SYD']
+        [variant.halfway]
+        'namespace.kv.replicas' = ['SIN']
     "};
     let scenario = include_str!("illustrations/cache-looks-slow.toml").to_owned() + further;
     let thresholds = "--require staleness.max<1h --require read.p99<50ms --minimize write.p99";
@@ -470,4 +472,40 @@ fn a_partition_does_not_seem_to_lower_the_latency() {
     let (first_screen, _) = page.split_once("<table").unwrap();
     assert!(first_screen.contains("Read errors"));
     assert!(!first_screen.contains("Read latency"));
+}
+
+#[test]
+fn the_answer_comes_first() {
+    let outage = "fault.down = { what.replica-down = {}, start = '60s', for = '20s' }\n";
+    for (more, options, lead) in [
+        ("", "", "map"),
+        (outage, "", "timeline"),
+        ("", "--vary client.users.writes=1/s,2/s", "sweep"),
+        ("variant = { a = {}, b = {} }\n", "", "table"),
+    ] {
+        let folder = run(&format!("{more}{EXPONENTIAL}"), options);
+        assert_eq!(illustrations(&folder)["lead"], lead);
+    }
+}
+
+/// Writes take 30 and 60 ms, so the first bar is half as long, and the tick is at 45 / 60.
+#[test]
+fn bars_and_ticks_share_a_scale() {
+    let cases = "variant = { fast = {}, slow.site.store.service.write = '60ms' }\n";
+    let folder = run_with_exit_code(
+        &format!("{cases}{EXPONENTIAL}"),
+        "--require write.p50<45ms",
+        1,
+    );
+
+    let all = illustrations(&folder);
+    let rows = items(&plot(&all, "comparison")["rows"]);
+    for (row, length, fails) in [(&rows[0], 0.5, false), (&rows[1], 1.0, true)] {
+        let cell = &row["cells"][0];
+        assert_eq!(
+            cell["gauge"],
+            serde_json::json!({ "value": length, "threshold": 0.75 })
+        );
+        assert_eq!(cell["fails"], fails);
+    }
 }

@@ -208,8 +208,17 @@ fn forge(value: &mut Value, markup: &str) {
         }
         Value::Object(fields) => {
             for (key, field) in fields {
-                let is_enum = ["mark", "tone", "quantity", "components", "kind", "x", "y"]
-                    .contains(&key.as_str());
+                let is_enum = [
+                    "mark",
+                    "tone",
+                    "quantity",
+                    "components",
+                    "kind",
+                    "lead",
+                    "x",
+                    "y",
+                ]
+                .contains(&key.as_str());
                 if !is_enum || field.is_object() {
                     forge(field, markup);
                 }

@@ -62,6 +62,26 @@ impl Projection {
         )
     }
 
+    /// Splits a link whose shorter way crosses the 180th meridian into two segments, which leave the
+    /// map on opposite sides. Returns `None` for any other link.
+    pub(super) fn across_pacific(&self, from: Point, to: Point) -> Option<[Vec<Point>; 2]> {
+        let (west, east) = (from.min(to), from.max(to));
+        let direct = f64::from(east.0 - west.0);
+        let around = 360.0 * self.scale.0 - direct;
+        if around >= direct {
+            return None;
+        }
+
+        let to_edge = |start: Point, end: Point, edge: i32| {
+            let progress = (f64::from((edge - start.0).abs()) / around.max(1.0)).min(1.0);
+            vec![start, (edge, interpolate(start, end, progress).1)]
+        };
+        Some([
+            to_edge(west, east, self.frame.left),
+            to_edge(east, west, self.frame.right),
+        ])
+    }
+
     /// The polygons of the land within the frame, without details that are too small to see.
     pub(super) fn land(&self) -> Vec<Vec<Point>> {
         static RINGS: LazyLock<Vec<Vec<Degrees>>> =

@@ -244,6 +244,7 @@ impl Map {
     ) -> Drawn<B, Vec<Frame>> {
         let links = at_most(MAX_LINKS, &self.links);
 
+        let projection = self.projection(canvas.width);
         let mut avoided = Vec::new();
         for kind in self.link_kinds() {
             let links = links.iter().filter(|it| it.kind == kind).collect_vec();
@@ -252,16 +253,21 @@ impl Map {
                 let [Some(&from), Some(&to)] = link.ends.map(|end| points.get(end)) else {
                     continue;
                 };
-                let line = if is_crowded {
-                    vec![from, to]
-                } else {
-                    geometry::arc(from, to)
+                let lines = match projection
+                    .as_ref()
+                    .and_then(|projection| projection.across_pacific(from, to))
+                {
+                    Some(halves) => halves.to_vec(),
+                    None if is_crowded => vec![vec![from, to]],
+                    None => vec![geometry::arc(from, to)],
                 };
 
-                if !is_crowded {
-                    avoided.extend(line.array_windows().flat_map(|&[a, b]| frames_along(a, b)));
+                for line in lines {
+                    if !is_crowded {
+                        avoided.extend(line.array_windows().flat_map(|&[a, b]| frames_along(a, b)));
+                    }
+                    kind.draw(canvas, line, is_crowded)?;
                 }
-                kind.draw(canvas, line, is_crowded)?;
             }
         }
         Ok(avoided)

@@ -1,16 +1,14 @@
-//! One metric across the cases: a curve over one setting, a grid over two, or else bars.
+//! Charts one metric across a sweep: as a curve over one setting, or a grid over two.
 
 use std::cmp::Reverse;
 
-use indexmap::IndexSet;
 use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Status};
-use edgelag_model::case::{LocationFilter, MetricSelector, Stat};
+use edgelag_model::case::{MetricSelector, Stat};
 use edgelag_scenario::Search;
 
 use super::source::{Source, spread};
-use crate::charts::bars::{Bar, Bars, MAX_BARS};
 use crate::charts::heatmap::{Heatmap, HeatmapCell, MAX_SIDE};
 use crate::charts::setting::{Setting, SettingPoint};
 use crate::charts::values::Quantity;
@@ -55,9 +53,7 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
     let chart = |(name, series): (&str, &Series)| match (&sweep, &grid) {
         (Some(sweep), _) => Some(curve(source, name, series, sweep)),
         (_, Some(grid)) => Some(heatmap(source, name, series, grid)),
-        // The impact of the partition has these bars for both sides.
-        _ if matches!(series.selection.locations, LocationFilter::Side(_)) => None,
-        _ => Some(bars(source, name, series, |case| mechanism(source, case))),
+        (None, None) => None,
     };
     NAMES.into_iter().zip(metrics).filter_map(chart).collect()
 }
@@ -274,37 +270,6 @@ fn heatmap(source: &Source, name: &str, series: &Series, grid: &CaseGrid) -> Cha
                 .map(|&it| unbroken(&grid.columns[it]))
                 .collect(),
             cells: rows.iter().map(row).collect(),
-        }),
-    }
-}
-
-/// The cases of the table, under the headings that `group` gives them.
-pub(super) fn bars<'g>(
-    source: &Source,
-    name: &str,
-    series: &Series,
-    group: impl Fn(usize) -> &'g str,
-) -> Chart {
-    let cases = source.rows.iter().copied().take(MAX_BARS);
-    let groups: IndexSet<&str> = cases.clone().map(&group).collect();
-
-    let grouped =
-        cases.sorted_by_key(|&case| (!group(case).is_empty(), groups.get_index_of(group(case))));
-    let bars = grouped.map(|case| Bar {
-        group: capitalized(group(case)),
-        name: unbroken(&source.run.names.name(case)),
-        value: source.cell(series, case),
-        remark: remark(source, series, case).unwrap_or_default(),
-        is_chosen: source.is_chosen(case),
-    });
-
-    Chart {
-        name: name.to_owned(),
-        title: source.title(&series.selection),
-        subtitle: subtitle(source, series, None, bars.len()),
-        plot: Plot::Bars(Bars {
-            tone: Tone::new(series.metric()),
-            bars: bars.collect(),
         }),
     }
 }

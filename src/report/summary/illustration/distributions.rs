@@ -45,24 +45,33 @@ pub(super) fn staleness(source: &Source) -> Option<Chart> {
             .unwrap_or_default();
         let samples = still_stale(&subject.curves.propagation);
         let entry = LegendEntry {
-            text: match (subject.name.as_str(), samples.is_empty()) {
-                ("", _) => format!("max staleness {longest}"),
-                (name, true) => format!("{name}: {longest}"),
-                (name, false) => format!("{name}: max {longest}"),
+            text: match subject.name.as_str() {
+                "" => format!("max staleness {longest}"),
+                name => name.to_owned(),
             },
             tone: (all.len() == 1).then_some(Tone::Old),
         };
         lines.push((entry, samples));
     }
 
+    let mut subtitle = subtitle(
+        source,
+        "Share of locations that can still return the old value",
+        &all,
+    );
+    let always_fresh = lines
+        .iter()
+        .filter(|(_, samples)| samples.is_empty())
+        .map(|(entry, _)| &entry.text)
+        .join(", ");
+    if !always_fresh.is_empty() {
+        subtitle += &format!(" None seen: {always_fresh}.");
+    }
+
     Some(Chart {
         name: STALENESS.to_owned(),
         title: "Staleness after a write".to_owned(),
-        subtitle: subtitle(
-            source,
-            "Share of locations that can still return the old value",
-            &all,
-        ),
+        subtitle,
         plot: plot(Domain::SecondsSinceWrite, Quantity::Share, lines)?,
     })
 }
@@ -190,7 +199,9 @@ impl Overlaid<'_> {
             _ => None,
         };
         let text = match [Stat::P50, Stat::P99].map(percentile) {
-            [Some(p50), Some(p99)] => format!("{name}: p50 {p50}, p99 {p99}"),
+            [Some(p50), Some(p99)] if self.name.is_empty() => {
+                format!("{name}: p50 {p50}, p99 {p99}")
+            }
             _ => name.to_owned(),
         };
 
@@ -249,6 +260,7 @@ fn plot(x: Domain, y: Quantity, all: Vec<(LegendEntry, Vec<Sample>)>) -> Option<
         y,
         series,
         facets,
+        limit: None,
     }))
 }
 
@@ -265,8 +277,7 @@ pub(super) fn causes(source: &Source) -> Option<Chart> {
 
     let bars = causes.into_iter().map(|point| Bar {
         name: capitalized(cause_label(point.cause)),
-        value: point.of_stale.as_ref().map(share),
-        ..Bar::default()
+        value: point.of_stale.as_ref().map(share).unwrap_or_default(),
     });
 
     let mut title = "Causes of stale reads".to_owned();

@@ -13,7 +13,7 @@ use edgelag_model::topology::{enclosing_location, without_covered_nodes};
 use super::source::Source;
 use crate::charts::map::{ALWAYS_LABELED, Component, Link, LinkKind, Map, MapLocation};
 use crate::charts::{Chart, Plot};
-use crate::summary::names::{clients, replica_locations};
+use crate::summary::names::clients;
 use crate::summary::sheet::Role;
 use crate::text::format::capitalized;
 use crate::text::names::city;
@@ -49,46 +49,11 @@ pub(super) fn without_results(case: &Case) -> Chart {
     MapBuilder::new(&[case]).into_chart(String::new())
 }
 
-/// The only or the best case, with a value for each location. Otherwise all cases together if they
-/// have their replicas and leaders in the same locations, or else the first one.
+/// Maps the best case, or else the first one, with a value for each location.
 pub(super) fn with_results(source: &Source) -> Chart {
     let run = source.run;
     let chosen = source.best_first().first().copied();
     let alternatives = |case: usize| run.candidate(case).cases.iter().map(|it| it.case);
-    let cases = source
-        .rows
-        .iter()
-        .flat_map(|&it| alternatives(it))
-        .collect_vec();
-    let replicas = |case: &&Case| {
-        replica_locations(case)
-            .map(|it| it.name.clone())
-            .sorted()
-            .collect_vec()
-    };
-    let leaders = cases.iter().flat_map(|case| {
-        case.namespaces.iter().filter_map(|it| {
-            Some((
-                &it.name,
-                &case.locations[it.placement.at[it.policy.initial_leader()?]].name,
-            ))
-        })
-    });
-    let has_one_layout = cases.iter().map(replicas).all_equal()
-        && leaders
-            .unique()
-            .map(|(namespace, _)| namespace)
-            .all_unique();
-
-    if chosen.is_none() && source.rows.len() > 1 && has_one_layout {
-        let are_alike = cases.iter().map(|case| without_results(case)).all_equal();
-        let subtitle = if are_alike {
-            ""
-        } else {
-            "The components of all cases combined."
-        };
-        return MapBuilder::new(&cases).into_chart(subtitle.to_owned());
-    }
 
     let case = chosen.or(source.rows.first().copied()).unwrap_or(0);
     let mut map = MapBuilder::new(&alternatives(case).collect_vec());

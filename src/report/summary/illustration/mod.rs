@@ -3,6 +3,7 @@
 //! The shape of the question decides which of them a run gets. Their values are formatted by the
 //! same functions as those of the summary, so that a metric has one value on the page.
 
+mod bar_table;
 mod comparison;
 mod distributions;
 pub(crate) mod impact;
@@ -17,7 +18,9 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::Case;
 
+use super::sheet::Sheet;
 use super::{DecidedRun, Table};
+use super::{Extent, RunSummary, tables};
 use crate::charts::Chart;
 use impact::Impact;
 use single_run::{RequestPath, Tile};
@@ -30,13 +33,14 @@ pub const STORY: &str = "story";
 pub(crate) const FIXES: &str = "why-fixes";
 
 /// The names that charts of a run can have, which are also those of their files.
-pub(crate) const CHART_NAMES: [&str; 11] = [
+pub(crate) const CHART_NAMES: [&str; 12] = [
     map::NAME,
     timelines::FAILURES,
     timelines::LOAD,
     comparison::NAMES[0],
     comparison::NAMES[1],
     comparison::NAMES[2],
+    bar_table::NAME,
     trade_off::NAME,
     distributions::STALENESS,
     distributions::LATENCY,
@@ -48,13 +52,54 @@ pub(crate) const CHART_NAMES: [&str; 11] = [
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Illustrations {
-    /// In the order of the page, which starts with the map.
+    pub(crate) lead: Lead,
+    /// The map comes first.
     pub charts: Vec<Chart>,
     pub(crate) impacts: Vec<Impact>,
     pub(crate) tiles: Vec<Tile>,
     pub(crate) request_paths: Vec<RequestPath>,
     /// The main metrics at each location of a single case.
     pub(crate) by_location: Option<Table>,
+}
+
+/// The picture that answers the scenario's question, which the report shows first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Lead {
+    #[default]
+    Map,
+    /// A typical failure of a flow.
+    Story,
+    /// An incident over time.
+    Timeline,
+    /// Demand against capacity over time.
+    Capacity,
+    /// The curves or grids of a sweep or search.
+    Sweep,
+    /// The table that compares systems or variants.
+    Table,
+}
+
+impl Lead {
+    fn new(source: &Source, charts: &[Chart]) -> Lead {
+        let run = source.run;
+        let has = |name: &str| charts.iter().any(|chart| chart.name == name);
+        let has_timeline = has(timelines::FAILURES) || has(timelines::LOAD);
+
+        if timelines::is_capacity_plan(source) && has(timelines::LOAD) {
+            Lead::Capacity
+        } else if has(comparison::NAMES[0]) {
+            Lead::Sweep
+        } else if has_timeline && (run.is_single() || run.decision.objective.is_none()) {
+            Lead::Timeline
+        } else if !run.is_single() {
+            Lead::Table
+        } else if source.case(0).flows.is_empty() {
+            Lead::Map
+        } else {
+            Lead::Story
+        }
+    }
 }
 
 impl Illustrations {
@@ -73,6 +118,12 @@ impl Illustrations {
 
         if !run.is_single() {
             all.charts.extend(comparison::charts(&source));
+            let tables = tables::usual(run, &Sheet::new(run, Extent::Usual), None);
+            all.charts.extend(
+                tables
+                    .first()
+                    .and_then(|table| bar_table::chart(bar_table::NAME, table)),
+            );
         }
         // Two metrics would flatter a case that copes with a fault by failing in a third.
         if all.impacts.is_empty() {
@@ -87,7 +138,36 @@ impl Illustrations {
             all.request_paths = single_run::request_paths(&source);
             all.by_location = single_run::by_location(&source);
         }
+
+        all.lead = Lead::new(&source, &all.charts);
         all
+    }
+
+    /// Returns the charts that open the report, which is none if a table does.
+    pub(crate) fn lead_charts(&self) -> Vec<&Chart> {
+        let named = |names: &[&str], count| -> Vec<&Chart> {
+            self.charts
+                .iter()
+                .filter(|chart| names.contains(&chart.name.as_str()))
+                .take(count)
+                .collect()
+        };
+        match self.lead {
+            Lead::Story if !named(&[STORY], 1).is_empty() => named(&[STORY], 1),
+            Lead::Map | Lead::Story => named(&[map::NAME], 1),
+            Lead::Timeline | Lead::Capacity => named(&[timelines::FAILURES, timelines::LOAD], 1),
+            Lead::Sweep => named(&comparison::NAMES, comparison::NAMES.len()),
+            Lead::Table => Vec::new(),
+        }
+    }
+
+    /// Returns true if a chart is only background for the scenario's question.
+    pub(crate) fn is_folded(&self, chart: &Chart) -> bool {
+        match chart.name.as_str() {
+            map::NAME => self.tiles.is_empty(),
+            distributions::LATENCY => !matches!(self.lead, Lead::Map | Lead::Table),
+            _ => false,
+        }
     }
 
     /// Only the map, for a case without results.
@@ -99,9 +179,10 @@ impl Illustrations {
     }
 }
 
-/// The objective of a comparison of fixes, as bars.
+/// Charts the table in which `why` compares its fixes.
 pub(crate) fn fixes(run: &DecidedRun) -> Option<Chart> {
-    let source = Source::new(run);
-    let objective = source.sheet.series.first()?;
-    Some(comparison::bars(&source, FIXES, objective, |_| ""))
+    bar_table::chart(
+        FIXES,
+        RunSummary::new(run, Extent::WithTradeOffs).tables.first()?,
+    )
 }

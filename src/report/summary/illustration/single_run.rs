@@ -39,8 +39,19 @@ pub(crate) struct Tile {
     /// How it compares with an earlier run.
     #[serde(skip)]
     pub(crate) change: Option<String>,
+    #[serde(skip)]
+    pub(crate) trend: Option<Trend>,
+    #[serde(skip)]
+    pub(super) metric: Option<MetricKey>,
     /// Its threshold, such as `< 5 s`.
     pub(crate) threshold: Option<String>,
+}
+
+/// The direction of a tile's change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Trend {
+    Better,
+    Worse,
 }
 
 /// What the reads of a namespace pass through, from the clients to the replicas.
@@ -65,10 +76,10 @@ pub(crate) struct Hop {
     pub(crate) to: Stop,
 }
 
-pub(super) fn tiles(source: &Source) -> Vec<Tile> {
+pub(super) fn sheet_tiles(source: &Source, sheet: &Sheet) -> Vec<Tile> {
     let run = source.run;
     let mut tiles = Vec::new();
-    for series in Sheet::headline(run).series {
+    for series in &sheet.series {
         let cell = &series.cells[0];
         let value = cell.value.as_ref().ok();
 
@@ -76,16 +87,23 @@ pub(super) fn tiles(source: &Source) -> Vec<Tile> {
             label: capitalized(&run.title(&cell.selection, value)),
             value: Value {
                 text: run.cell_text(cell),
-                ..source.cell(&series, 0).unwrap_or_default()
+                ..source.cell(series, 0).unwrap_or_default()
             },
             mark: cell.status.map(Mark::from),
             change: None,
+            trend: None,
+            metric: Some(series.metric()),
             threshold: match series.role {
                 Role::Threshold(threshold) => Some(limit(threshold)),
                 _ => None,
             },
         });
     }
+    tiles
+}
+
+pub(super) fn tiles(source: &Source) -> Vec<Tile> {
+    let mut tiles = sheet_tiles(source, &Sheet::headline(source.run));
 
     // A threshold that does not pass must not be the one that is left out.
     tiles.sort_by_key(|it| !matches!(it.mark, Some(Mark::Fail | Mark::Inconclusive)));
@@ -114,9 +132,13 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
             .ok()
             .map(|value| value.estimate)
     };
-    let hop = |per_second: f64, noun: &str, to: Stop| Hop {
+    let has_refreshes = namespace.tiers().any(|tier| {
+        tier.refresh_ahead.max(tier.stale_while_revalidate) > Duration::ZERO
+            || tier.refresh_every.is_some()
+    });
+    let hop = |per_second: f64, misses: Option<f64>, to: Stop| Hop {
         per_second,
-        text: rate(per_second, noun),
+        text: describe_traffic(per_second, misses, has_refreshes),
         to,
     };
 
@@ -125,6 +147,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
     let seconds = throughput.n as f64 / throughput.value;
 
     let mut hops = Vec::new();
+    let mut misses = None;
     for tier in Tier::ALL {
         let metric = MetricKey::HIT_RATIO.with_op(OpLabel::Tier(tier));
         let Some((rules, hit_ratio)) = namespace.tier(tier).zip(estimate(metric)) else {
@@ -139,7 +162,9 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
                 percent(hit_ratio.value)
             ),
         };
-        hops.push(hop(hit_ratio.n as f64 / seconds, "read", cache));
+        let reads = hit_ratio.n as f64 / seconds;
+        hops.push(hop(reads, misses, cache));
+        misses = Some(reads * (1.0 - hit_ratio.value));
     }
 
     let copies = namespace.policy.copies_per_key(&namespace.placement);
@@ -147,20 +172,11 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
         name: counted(&copies.to_string(), "replica"),
         details: policy_in_words(case, namespace),
     };
-    let noun = if hops.is_empty() {
-        "read"
-    } else {
-        "origin request"
-    };
-    let mut to_origin = hop(estimate(MetricKey::ORIGIN_REQUESTS)?.value, noun, replicas);
-    // These are no reads, so the origin can get more requests than the last cache does.
-    if namespace.tiers().any(|it| {
-        it.refresh_ahead.max(it.stale_while_revalidate) > Duration::ZERO
-            || it.refresh_every.is_some()
-    }) {
-        to_origin.text += ", including refreshes";
-    }
-    hops.push(to_origin);
+    hops.push(hop(
+        estimate(MetricKey::ORIGIN_REQUESTS)?.value,
+        misses,
+        replicas,
+    ));
 
     let locations = clients(case)
         .filter(|it| it.namespace == index)
@@ -173,6 +189,32 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
         details: counted(&locations.unique().count().to_string(), "location"),
     };
     Some(RequestPath { clients, hops })
+}
+
+/// Describes a hop's rate, and accounts for any difference from the `misses` of the cache before it.
+fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -> String {
+    /// Rounding hides smaller differences.
+    const TOLERANCE: f64 = 0.03;
+
+    let Some(misses) = misses else {
+        return rate(per_second, "read");
+    };
+    let extra = per_second - misses;
+    if extra.abs() <= TOLERANCE * per_second {
+        return rate(per_second, "read");
+    }
+
+    // Refreshes and coalescing can offset each other, so only the larger effect is named.
+    let reason = match (extra > 0.0, has_refreshes) {
+        (true, true) => "plus refreshes",
+        (true, false) => "plus reads that bypass the cache",
+        (false, _) => "some coalesced",
+    };
+    format!(
+        "{} ({}, {reason})",
+        rate(per_second, "request"),
+        rate(misses, "missed read")
+    )
 }
 
 /// A row for each location with clients; `None` unless there are several.
@@ -194,6 +236,7 @@ pub(super) fn by_location(source: &Source) -> Option<Table> {
             Some(TableCell {
                 text: source.run.value_text(*metric, value),
                 mark: None,
+                gauge: None,
                 interval: source.run.interval_text(*metric, value),
             })
         });

@@ -9,7 +9,7 @@ use edgelag_model::case::{Case, Incident, MetricKey, Phase, Stage};
 
 use super::source::Source;
 use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
-use crate::charts::values::{Quantity, Sample, for_drawing};
+use crate::charts::values::{Limit, Quantity, Sample, for_drawing};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::sample::omits_time;
 use crate::text::format::capitalized;
@@ -41,7 +41,13 @@ const LOADS: [Tracked; 3] = [
 /// Errors and stale reads if there are any, and the load if it changes. For a peak, the load comes
 /// first.
 pub(super) fn charts(source: &Source) -> Vec<Chart> {
-    let cases = source.few_cases(MAX_FACETS);
+    let is_plan = is_capacity_plan(source);
+    let leads_with_load = is_plan || source.run.incidents.add_load();
+    let cases = if is_plan {
+        source.best_first()[..1].to_vec()
+    } else {
+        source.few_cases(MAX_FACETS)
+    };
     let in_any_case = |tracked: Tracked, holds: fn(f64, f64) -> bool| {
         cases.iter().any(|&case| {
             let values = points(source, case, tracked)
@@ -59,30 +65,39 @@ pub(super) fn charts(source: &Source) -> Vec<Chart> {
         .into_iter()
         .filter(|&it| in_any_case(it, |_, highest| highest > 0.0))
         .collect_vec();
-    if source.run.incidents.add_load()
+    if leads_with_load
         || shares.iter().all(|&(it, _)| it == MetricKey::STALE_RATE)
         || source.run.is_single()
     {
         let changes = |lowest, highest| highest > NOTABLE_CHANGE * lowest;
-        let load = LOADS.into_iter().find(|&it| in_any_case(it, changes));
+        let load = LOADS
+            .into_iter()
+            .find(|&tracked| is_plan || in_any_case(tracked, changes));
         charts.extend(load.map(|it| chart(source, LOAD, &cases, &[it])));
     }
     if !shares.is_empty() {
-        let position = if source.run.incidents.add_load() {
-            charts.len()
-        } else {
-            0
-        };
+        let position = if leads_with_load { charts.len() } else { 0 };
         charts.insert(position, chart(source, FAILURES, &cases, &shares));
     }
     charts
+}
+
+/// Returns true if a search has sized the machines, or the traffic that they can take.
+pub(super) fn is_capacity_plan(source: &Source) -> bool {
+    let search = source.run.scenario.search.as_ref();
+    search.is_some_and(|search| {
+        search.series.len() == 1 && matches!(search.name(), "machines" | "concurrency" | "traffic")
+    }) && source
+        .best_first()
+        .first()
+        .is_some_and(|&case| !points(source, case, LOADS[0]).is_empty())
 }
 
 /// `metrics` must not be empty, and must have one unit.
 fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> Chart {
     let subjects = metrics.iter().rev().map(|&(metric, _)| match metric {
         MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE => "errors".to_owned(),
-        MetricKey::UTILIZATION => "utilization of the busiest servers".to_owned(),
+        MetricKey::UTILIZATION => "demand on the busiest machines".to_owned(),
         MetricKey::ORIGIN_REQUESTS => "origin requests per second".to_owned(),
         _ => metric.label(),
     });
@@ -104,11 +119,27 @@ fn chart(source: &Source, name: &str, cases: &[usize], metrics: &[Tracked]) -> C
             x: Domain::SecondsOfTrial,
             y: Quantity::new(metrics[0].0.unit()),
             series: series.collect(),
+            limit: (metrics[0].0 == MetricKey::UTILIZATION).then(|| usable_capacity(source)),
             facets: cases
                 .iter()
                 .map(|&case| facet(source, case, metrics))
                 .collect(),
         }),
+    }
+}
+
+/// Returns the utilization threshold if there is one, and otherwise 100%.
+fn usable_capacity(source: &Source) -> Limit {
+    match source.limit(&MetricKey::UTILIZATION.into()) {
+        Some(limit) => Limit {
+            label: limit.label + " of capacity",
+            ..limit
+        },
+        None => Limit {
+            at: 1.0,
+            is_minimum: false,
+            label: "capacity".to_owned(),
+        },
     }
 }
 
@@ -133,6 +164,11 @@ fn subtitle(source: &Source, cases: &[usize]) -> String {
     }
     if cases.iter().any(|&case| omits_time(source.case(case))) {
         text += " Quiet periods are sampled and drawn as their mean.";
+    }
+    if let [case] = *cases
+        && !source.run.is_single()
+    {
+        return format!("Case shown: {}. {text}", source.run.names.name(case));
     }
     source.subtitle(&[&text], cases.len())
 }

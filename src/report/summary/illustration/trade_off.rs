@@ -15,7 +15,7 @@ use crate::summary::sheet::Role;
 
 pub(super) const NAME: &str = "trade-off";
 
-/// Two cases are easier to compare as bars.
+/// Two cases are easier to compare in the table.
 const MIN_CASES: usize = 3;
 
 /// The median comes before p99, which is the latency of a miss and would make every cache look
@@ -48,15 +48,16 @@ pub(super) fn chart(source: &Source) -> Option<Chart> {
     let has_rings = dots.iter().any(NamedDot::is_lower_bound);
     let hint = has_rings.then_some("A ring is a lower bound.");
     let label = |selection| source.run.label(selection, None);
-    Some(Chart {
+    let plot = TradeOff {
+        x: dimension(source, &x),
+        y: dimension(source, &y),
+        cases: dots,
+    };
+    plot.separates_cases().then(|| Chart {
         name: NAME.to_owned(),
         title: format!("Trade-off: {} and {}", label(&x), label(&y)),
-        subtitle: source.subtitle(hint.as_slice(), dots.len()),
-        plot: Plot::TradeOff(TradeOff {
-            x: dimension(source, &x),
-            y: dimension(source, &y),
-            cases: dots,
-        }),
+        subtitle: source.subtitle(hint.as_slice(), plot.cases.len()),
+        plot: Plot::TradeOff(plot),
     })
 }
 

@@ -202,13 +202,20 @@ fn bars(data: &mut Data) -> Value {
 }
 
 fn bar(data: &mut Data) -> Value {
-    json!({
-        "group": data.text(),
-        "name": data.text(),
-        "value": data.maybe(Data::value),
-        "remark": data.text(),
-        "is_chosen": data.flag(),
-    })
+    json!({ "name": data.text(), "value": data.value() })
+}
+
+fn table(data: &mut Data) -> Value {
+    json!({ "headings": data.short_list(|data| json!(data.text())), "rows": data.list(table_row) })
+}
+
+fn table_row(data: &mut Data) -> Value {
+    json!({ "name": data.text(), "is_best": data.flag(), "cells": data.short_list(table_cell) })
+}
+
+fn table_cell(data: &mut Data) -> Value {
+    let gauge = json!({ "value": data.number(), "threshold": data.number() });
+    json!({ "text": data.text(), "fails": data.flag(), "gauge": gauge })
 }
 
 fn lines(data: &mut Data) -> Value {
@@ -360,6 +367,11 @@ fn maps() {
 #[test]
 fn named_bars() {
     assert_holds_for_any_data("bars", bars);
+}
+
+#[test]
+fn tables_with_bars() {
+    assert_holds_for_any_data("table", table);
 }
 
 #[test]

@@ -13,9 +13,9 @@ export const HAS_PLAYGROUND = LINKS.playground !== null;
 /** The lessons that continue the game. */
 export const CACHE_LESSONS = [
   "05-what-a-ttl-costs",
-  "06-which-ttl",
+  "06-deleted-file",
   "07-do-tiers-add",
-  "10-ttl-purge-or-both",
+  "08-my-own-write",
 ];
 
 /** A list item with the title of a lesson; a link if the page has a playground. */
@@ -35,7 +35,11 @@ export function showDeeperLessons(names) {
 
 export function addPlaygroundLink() {
   if (!HAS_PLAYGROUND) return;
-  byId("more").append(h("a", { id: "playground", href: LINKS.playground }, "Playground"));
-  byId("first-lesson").href = `${LINKS.playground}#01-how-eventual`;
+  const firstLesson = `${LINKS.playground}#01-how-eventual`;
+  byId("more").append(
+    h("a", { id: "to-lessons", href: firstLesson }, "Lessons"),
+    h("a", { href: LINKS.playground }, "Build a system"),
+  );
+  byId("first-lesson").href = firstLesson;
   byId("first-lesson").hidden = false;
 }

@@ -2,7 +2,7 @@
 // `#class/CODE,CODE`.
 
 import { byId, dropFocus, h } from "../common/dom.js";
-import { codeOf, drawingOf } from "./drawing.js";
+import { drawingOf } from "./drawing.js";
 import { HAS_PLAYGROUND, LINKS, addPlaygroundLink, showDeeperLessons } from "./links.js";
 import { buildMap, clearMap, layOutMap } from "./map.js";
 import { listenForSkips, stopMotion } from "./motion.js";
@@ -16,7 +16,7 @@ import { playHeal } from "./scenes/heal.js";
 import { playRain } from "./scenes/rain.js";
 import { playWhy } from "./scenes/why.js";
 import { simulation } from "./simulation.js";
-import { player, watchInputDevice } from "./stage.js";
+import { OPENING_SCENES, go, player, watchInputDevice } from "./stage.js";
 
 const GAME_TITLE = "Catch the old value";
 
@@ -36,24 +36,23 @@ const SCENES = {
     title: "Rewind",
     view: "map",
     play: playWhy,
-    lessons: ["07-do-tiers-add", "10-ttl-purge-or-both"],
+    lessons: ["07-do-tiers-add", "08-my-own-write"],
   },
   keep: {
     title: "How long to remember",
     view: "chart",
     play: playKeep,
-    lessons: ["05-what-a-ttl-costs", "06-which-ttl"],
+    lessons: ["05-what-a-ttl-costs"],
   },
-  cable: { title: "Cut a cable", view: "map", play: playCable, lessons: ["11-partition"] },
+  cable: {
+    title: "Cut a cable",
+    view: "map",
+    play: playCable,
+    lessons: ["11-partition", "12-majority"],
+  },
   heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["11-partition"] },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };
-
-/** In these scenes, nothing competes with the first surprise. */
-const OPENING_SCENES = ["change", "ask"];
-
-/** The address keeps a friend's drawing until it is shown, so that it survives a reload. */
-const SCENES_BEFORE_RESULT = [...OPENING_SCENES, "draw"];
 
 const IS_PRESENTED = new URLSearchParams(location.search).has("present");
 
@@ -91,13 +90,6 @@ class Scene {
 let current = null;
 
 const visited = new Set();
-
-export function go(id) {
-  const keepsFriend = player.friend && SCENES_BEFORE_RESULT.includes(id);
-  const data = keepsFriend ? codeOf(player.friend) : "";
-  history.pushState(null, "", keepsFriend ? `#${id}/${data}` : `#${id}`);
-  openScene(id, data);
-}
 
 function openScene(id, data) {
   closeScene();

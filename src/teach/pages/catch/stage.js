@@ -1,8 +1,14 @@
 // What all scenes have: two lines of words, buttons, and the choices of the player.
 
 import { byId, h, s } from "../common/dom.js";
-import { go } from "./main.js";
+import { codeOf } from "./drawing.js";
 import { MINUTE } from "./trial.js";
+
+/** In these scenes, nothing competes with the first surprise. */
+export const OPENING_SCENES = ["change", "ask"];
+
+/** The address keeps a friend's drawing until it is shown, so that it survives a reload. */
+const SCENES_BEFORE_RESULT = [...OPENING_SCENES, "draw"];
 
 /** What the player takes from scene to scene. */
 export const player = {
@@ -57,6 +63,13 @@ export function button(id, label, onclick) {
 
 export function quietButton(id, label, onclick) {
   return h("button", { class: "act quiet", id, onclick }, label);
+}
+
+/** Navigates to a scene. Unlike setting `location.hash`, this opens it synchronously. */
+export function go(id) {
+  const keepsFriend = player.friend && SCENES_BEFORE_RESULT.includes(id);
+  history.pushState(null, "", keepsFriend ? `#${id}/${codeOf(player.friend)}` : `#${id}`);
+  dispatchEvent(new HashChangeEvent("hashchange"));
 }
 
 /** The button that leads to another scene. */

@@ -3,6 +3,8 @@
 // `#quickstart` is a scenario of the library, and `#my-scenario~DATA` another one, compressed.
 // `&present=3` may follow.
 
+import { byId } from "../common/dom.js";
+
 /** A short link could otherwise unpack to more than the editor can lay out. */
 const SCENARIO_BYTES = 64 << 10;
 
@@ -59,4 +61,13 @@ export async function scenarioAt(address, library) {
   } catch {
     return null;
   }
+}
+
+/** Reports an address that `scenarioAt` rejected, unless it's empty or an anchor in the page. */
+export function reportBadLink(address) {
+  const [name] = address.slice(1).split("&");
+  if (!name || document.getElementById(name)) return;
+
+  byId("bad-link").textContent =
+    "This link is damaged or incomplete, so the scenario below isn't the one that was shared.";
 }

@@ -1,11 +1,12 @@
 // The controls of the builder and of the lessons.
 //
-// A control has a `label` and a `kind`: "radio", "checkbox" or "select" with `choices`, or "number"
-// with a `value`. If it is `disabled`, that is the reason. src/teach/playground/builder/ makes them.
+// A control has a `label` and a `kind`: "radio", "checkbox" or "select" with `choices`, "text" with
+// a `value`, or "solve" for a button. If it is `disabled`, that is the reason.
+// src/teach/playground/builder/ makes them.
 
 import { h } from "../common/dom.js";
 
-/** The element of a control. It calls `onChoose` with the label of a choice, or with a number. */
+/** The element of a control. It calls `onChoose` with the label of a choice, or with typed text. */
 export function controlElement(control, onChoose) {
   const { label, kind, disabled } = control;
   const attributes = {
@@ -14,16 +15,19 @@ export function controlElement(control, onChoose) {
     onchange: (event) => onChoose(event.target.value),
   };
 
+  if (kind === "text") return h("label", attributes, h("span", {}, label), textBox(control));
+  if (kind === "solve")
+    return h("div", attributes, h("button", { type: "button", onclick: onChoose }, label));
   if (disabled)
     return h("fieldset", attributes, h("legend", {}, label), h("p", { class: "fine" }, disabled));
   if (kind === "select") return h("label", attributes, h("span", {}, label), choiceMenu(control));
-  if (kind === "number") {
-    const input = h("input", { type: "number", min: 0, step: "any", value: control.value });
-    return h("label", attributes, h("span", {}, label), input);
-  }
 
   const buttons = control.choices.map((choice) => choiceButton(control, choice));
   return h("fieldset", attributes, h("legend", {}, label), buttons);
+}
+
+function textBox({ value, placeholder, disabled }) {
+  return h("input", { value, placeholder: disabled ?? placeholder, disabled: Boolean(disabled) });
 }
 
 function choiceButton(control, { label, hint, is_selected }) {
@@ -54,10 +58,11 @@ export class Controls {
   /** By label, the JSON of the control that each element shows. */
   shown = new Map();
 
-  /** Calls `onChoose(control, choice)` with the labels of both. */
-  constructor(host, { onChoose }) {
+  /** Calls `onChoose(control, choice)` with the labels of both, or `onSolve(control)`. */
+  constructor(host, { onChoose, onSolve }) {
     this.host = host;
     this.onChoose = onChoose;
+    this.onSolve = onSolve;
   }
 
   /** Replaces only the elements that differ, so that a half-typed number or an open menu stays. */
@@ -76,6 +81,8 @@ export class Controls {
   }
 
   create(control) {
+    if (control.kind === "solve") return controlElement(control, () => this.onSolve(control.label));
+
     return controlElement(control, (choice) => {
       // The element is now ahead of the scenario, which may reject the choice.
       this.shown.delete(control.label);

@@ -2,7 +2,7 @@
 
 import { byId } from "../common/dom.js";
 import { engineParts } from "../engine/engine.js";
-import { scenarioAt } from "./address.js";
+import { reportBadLink, scenarioAt } from "./address.js";
 import { Completion } from "./completion.js";
 import { unpackAll } from "./embedded.js";
 import { Library } from "./library.js";
@@ -11,9 +11,9 @@ import { PRESENT } from "./presentation.js";
 import { addSharing } from "./sharing.js";
 import { themeButton } from "./theme.js";
 
-/** The scenario to open: that of the address, that of the command, or the first one of the page. */
-async function firstScenario(library, given, isPresented) {
-  const wanted = (await scenarioAt(location.hash, library)) ?? given ?? library.start;
+/** Returns the scenario to open: the one `given` by a link or the command, or else the default. */
+function firstScenario(library, given, isPresented) {
+  const wanted = given ?? library.start;
 
   // Only lessons can be presented.
   if (isPresented && !library.isLesson(wanted.name)) return library.lessons[0];
@@ -35,7 +35,9 @@ async function main() {
 
   const { hash, search } = location;
   const isPresented = new URLSearchParams(search).has("present") || hash.includes(PRESENT);
-  await playground.open(await firstScenario(library, given, isPresented));
+  const linked = await scenarioAt(hash, library);
+  await playground.open(firstScenario(library, linked ?? given, isPresented));
+  if (!linked) reportBadLink(hash);
   if (isPresented) playground.presentation.follow(hash.includes(PRESENT) ? hash : PRESENT);
   addEventListener("hashchange", () => playground.followAddress());
 

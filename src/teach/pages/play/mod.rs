@@ -52,7 +52,8 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
 
     let Some(out) = args.force.claim_if_given(args.out.as_deref())? else {
         let engine = packed.unwrap_or(Engine::Server);
-        let playground = page::page(start.as_ref(), engine);
+        let game_url = (!starts_with_playground).then_some("./");
+        let playground = page::page(start.as_ref(), game_url, engine);
         let first = if starts_with_playground {
             playground.clone()
         } else {
@@ -72,7 +73,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
                 "writing the playground to a file requires --engine",
             ));
         };
-        page::page(start.as_ref(), engine)
+        page::page(start.as_ref(), None, engine)
     } else {
         catch::page(args.playground.as_deref(), packed)
     };

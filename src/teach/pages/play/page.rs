@@ -23,7 +23,7 @@ const STYLE: &str = concat!(
 );
 
 /// The page. It opens with the scenario `start`, or else with the builder's own.
-pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
+pub(super) fn page(start: Option<&ScenarioText>, game_url: Option<&str>, engine: Engine) -> String {
     let script = script::link("play/main.js");
     let style = [THEME, &Excerpt::style_sheet(), STYLE].concat();
 
@@ -40,7 +40,7 @@ pub(super) fn page(start: Option<&ScenarioText>, engine: Engine) -> String {
         html lang="en" {
             (head("edgelag playground", &policy, &style))
             body {
-                (body())
+                (body(game_url))
                 // Without `<`, no scenario can end the element.
                 (data("start", &json(&start).replace('<', "\\u003c")))
                 (embedded("library.json", json(&library()).as_bytes()))
@@ -58,11 +58,12 @@ fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("all keys are strings")
 }
 
-fn body() -> Markup {
+fn body(game_url: Option<&str>) -> Markup {
     html! {
         a .skip href="#results" { "Skip to the results" }
-        (header())
+        (header(game_url))
         noscript { p .notice { "The playground needs JavaScript." } }
+        p #bad-link .notice role="alert" {}
         div #app { (setup()) (results()) }
         main #lesson hidden {}
         (library_dialog())
@@ -75,13 +76,14 @@ fn body() -> Markup {
     }
 }
 
-fn header() -> Markup {
+fn header(game_url: Option<&str>) -> Markup {
     html! {
         header #top {
             p .brand { b { "edgelag" } " playground" }
             nav .buttons aria-label="Scenarios" {
                 button #restart type="button" { "New system" }
                 button #browse type="button" aria-haspopup="dialog" { "Lessons and examples" }
+                @if let Some(url) = game_url { a #game href=(url) { "Game" } }
             }
             div .buttons {
                 button #present type="button"
@@ -116,6 +118,7 @@ fn results() -> Markup {
                 p #state { "Starting…" }
                 div #summary .report aria-live="polite" aria-atomic="true" {}
                 ul #errors role="status" {}
+                p #solution .notice role="status" {}
                 p #rejection .notice role="alert" {}
             }
             div #panels {

@@ -2,7 +2,7 @@
 
 import { byId } from "../common/dom.js";
 import { createEngine } from "../engine/engine.js";
-import { addressOf, scenarioAt } from "./address.js";
+import { addressOf, reportBadLink, scenarioAt } from "./address.js";
 import { Controls } from "./controls.js";
 import { Editor, errorList } from "./editor.js";
 import { Lessons } from "./lessons.js";
@@ -42,7 +42,10 @@ export class Playground {
     });
 
     const onChoose = (control, choice) => this.enqueue(() => this.applyChoice(control, choice));
-    this.controls = new Controls(byId("controls"), { onChoose });
+    this.controls = new Controls(byId("controls"), {
+      onChoose,
+      onSolve: (control) => this.solve(control),
+    });
     addMapTool({ onChoose });
 
     this.lessons = new Lessons(byId("lesson"), library.lessons, {
@@ -94,7 +97,7 @@ export class Playground {
   enqueue(change) {
     this.results.outdate();
     this.panels.outdate();
-    byId("rejection").replaceChildren();
+    for (const id of ["rejection", "solution", "bad-link"]) byId(id).replaceChildren();
 
     this.queued += 1;
     this.queue = this.queue
@@ -118,6 +121,18 @@ export class Playground {
 
     this.setScenario({ name: scenario.name, text: changed.text });
     await this.saveAddress({ isNewEntry: true });
+  }
+
+  /** Searches for a setting's best value, and then enters it. Any other change cancels the search. */
+  solve(button) {
+    this.enqueue(async () => {
+      if (this.queued > 1) return;
+      const solved = await this.results.solve(this.scenario, button);
+      if (!solved) return;
+
+      byId(solved.choice ? "solution" : "rejection").textContent = solved.failure ?? solved.verdict;
+      if (solved.choice) await this.applyChoice(solved.control, solved.choice);
+    });
   }
 
   setScenario({ name, text }) {
@@ -174,6 +189,7 @@ export class Playground {
 
     const isOpen = scenario?.name === this.scenario.name && scenario.text === this.scenario.text;
     if (scenario && !isOpen) await this.open(scenario);
+    if (!scenario) reportBadLink(address);
     this.presentation.follow(location.hash);
   }
 }

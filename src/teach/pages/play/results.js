@@ -95,6 +95,16 @@ export class Results {
     this.onFinished(scenario);
   }
 
+  /** Runs the search behind a solve button. Returns null if a later change cancels it. */
+  async solve(scenario, control) {
+    this.outdate();
+    this.wanted = scenario;
+    setState("outdated", "Searching…");
+
+    const solved = await this.engine.ask({ request: "solve", ...scenario, control });
+    return this.wanted === scenario ? solved : null;
+  }
+
   /** Returns false if the run has failed, or is no longer wanted. */
   async showRun(scenario, request) {
     const results = await this.engine.ask(request);

@@ -63,11 +63,21 @@ export function answerText(replay, read) {
     const before = `${ago} earlier it read version ${read.earlier.version}`;
     return `${answer}, but ${before}: the value goes back in time.`;
   }
+  if (replay.isFixed(read)) return fixedReadText(replay, read, answer);
   if (read.behind === 0) return `${answer}.`;
 
   const missed = roundedTime(read.begun - read.missed);
   const reason = reasonText(replay, read);
   return `${answer}, although a newer one committed ${missed} before the read began: ${reason}.`;
+}
+
+/** Explains a fixed read. A fix may delay the commit instead of changing what the read returns. */
+function fixedReadText(replay, read, answer) {
+  const pending = replay.operations.find(
+    ({ kind, version, begun }) => kind !== "read" && version > read.version && begun < read.begun,
+  );
+  if (!pending) return `The same read is now fresh: ${answer}, the latest one.`;
+  return `The same read is now correct: ${answer}, and version ${pending.version} isn't confirmed yet.`;
 }
 
 /** Why a read is stale. A lost message explains more than the store that it did not reach. */
@@ -95,6 +105,7 @@ function* writeMoments(replay, operation) {
   if (committed === null) return;
 
   let text = `Version ${version} has committed.`;
+  if (replay.isFixed(operation)) text = `The same update now counts. ${text}`;
   if (overwritten) {
     const base = versionName(operation.base.version);
     text += ` Its client had read ${base}, so it overwrites version ${overwritten.version} unseen.`;

@@ -94,8 +94,17 @@ export class Replay {
   featuredOperation() {
     const selected = this.operations[this.recording.featured];
     if (selected?.behind > 0 || selected?.earlier) return selected;
+    if (selected?.ended && !selected.failure) {
+      return this.writes.find(({ base }) => base === selected) ?? selected;
+    }
     if (this.stale.length > 0) return this.stale.at(-1);
     return this.writes.find((write) => write.overwritten) ?? null;
+  }
+
+  /** Checks whether this is the featured operation, and a lesson's fix has made it succeed. */
+  isFixed(operation) {
+    if (operation !== this.featured) return false;
+    return operation.behind === 0 && !operation.earlier && !operation.overwritten;
   }
 
   /** Gives a fresh read the `earlier` one at the same location that returned a newer version. */

@@ -5,18 +5,18 @@ use std::mem::discriminant;
 use itertools::Itertools;
 use serde::Serialize;
 
-use edgelag_model::case::Case;
+use edgelag_model::case::{Adjustable, Case};
 use edgelag_model::topology::{Location, find_location};
 use edgelag_scenario::presets;
 
 use super::cities;
-use super::design::{Design, Fault, Policy};
+use super::design::{Design, Fault, Policy, is_purged};
+use super::field::{Field, display};
+use super::slo::Slo;
 use crate::playground::error::RequestError;
 
 /// Where the replicas go when a policy replaces a preset.
 const DEFAULT_REPLICAS: [&str; 3] = ["IAD", "FRA", "SIN"];
-
-const TTL_SECONDS: [u32; 3] = [10, 60, 300];
 
 const IN_THE_FILE: &str = "Edit the scenario file to change this.";
 
@@ -43,14 +43,26 @@ enum Input {
     Select {
         choices: Vec<Choice>,
     },
-    Number {
-        value: f64,
+    Text {
+        value: String,
+        /// What applies while the box is empty.
+        placeholder: String,
+        #[serde(skip)]
+        target: Target,
+    },
+    /// A button that searches for a field's best value.
+    Solve {
         #[serde(skip)]
         field: Field,
     },
 }
 
-type Field = fn(&mut Design) -> &mut Option<f64>;
+/// What a text box edits.
+#[derive(Clone, Copy, Debug)]
+enum Target {
+    Field(Field),
+    SloLimit,
+}
 
 #[derive(Debug, Serialize)]
 struct Choice {
@@ -65,22 +77,17 @@ struct Choice {
 pub(super) fn controls(design: &Design, case: &Case) -> Vec<Control> {
     let mut controls = vec![replicas(design, case), policies(design)];
     controls.extend(policy_settings(design, case));
-    controls.extend([
-        preset_list(design),
-        cache(design),
-        faults(design, case),
-        clients(design, case),
-    ]);
+    controls.push(preset_list(design));
+    controls.extend(cache(design, case));
+    controls.extend([faults(design, case), clients(design, case)]);
 
-    let numbers: [(&str, Field); 3] = [
-        ("Reads per second", |it| &mut it.reads),
-        ("Writes per second", |it| &mut it.writes),
-        ("Keys", |it| &mut it.keys),
-    ];
-    for (label, field) in numbers {
-        let value = *field(&mut design.clone());
-        controls.extend(value.map(|value| Control::new(label, Input::Number { value, field })));
-    }
+    let workload = Field::WORKLOAD
+        .into_iter()
+        .filter(|field| !design.file_only.contains(field));
+    controls.extend(workload.map(|field| text_box(field, design, case)));
+    controls.extend(capacity(design, case));
+    controls.extend(slo(design, case));
+    controls.extend(solve_buttons(design, case));
     controls
 }
 
@@ -93,7 +100,15 @@ impl Control {
         }
     }
 
-    /// The design after a click on the choice with this label, or after entering this number.
+    /// Returns the field that this button solves for.
+    pub(super) fn unknown(&self) -> Option<Field> {
+        match self.input {
+            Input::Solve { field } => Some(field),
+            _ => None,
+        }
+    }
+
+    /// Returns the design after clicking the choice with this label, or entering this text.
     pub(super) fn choose(&self, choice: &str, design: &Design) -> Result<Design, RequestError> {
         let impossible = |reason: &str| RequestError::Impossible(reason.to_owned());
         if let Some(reason) = self.disabled {
@@ -107,16 +122,15 @@ impl Control {
                     found.ok_or_else(|| impossible("That choice is not available here."))?;
                 found.outcome.clone().map_err(impossible)
             }
-            Input::Number { field, .. } => {
-                let number = choice
-                    .parse()
-                    .ok()
-                    .filter(|&it: &f64| it > 0.0 && it.is_finite());
-                let mut design = design.clone();
-                *field(&mut design) =
-                    Some(number.ok_or_else(|| impossible("Enter a positive number."))?);
+            Input::Text { target, .. } => {
+                let (mut design, text) = (design.clone(), choice.trim());
+                match *target {
+                    Target::Field(field) => design.enter(field, text),
+                    Target::SloLimit => design.slo = design.slo.map(|slo| slo.with_limit(text)),
+                }
                 Ok(design)
             }
+            Input::Solve { .. } => Err(impossible("This button has no choices.")),
         }
     }
 }
@@ -298,25 +312,112 @@ fn preset_list(design: &Design) -> Control {
     )
 }
 
-fn cache(design: &Design) -> Control {
-    let choice = |label: &str, seconds: Option<u32>, purges: bool| {
-        Choice::new(label, design, |it| {
-            (it.ttl, it.purges) = (seconds.map(|it| format!("{it}s")), purges);
-        })
+/// Returns true if a vendor runs the store, and so limits what customers can change.
+pub(super) fn is_hosted(case: &Case) -> bool {
+    case.namespaces[0].adjustable().is_some()
+}
+
+fn allows(case: &Case, setting: Adjustable) -> bool {
+    let adjustable = case.namespaces[0].adjustable();
+    adjustable.is_none_or(|settings| settings.contains(&setting))
+}
+
+fn text_box(field: Field, design: &Design, case: &Case) -> Control {
+    let value = design.values.get(&field);
+    let placeholder = match design.effective.get(&field) {
+        _ if value.is_some() => String::new(),
+        Some(inherited) => format!("{} (default)", display(inherited)),
+        None if field == Field::Ttl && case.namespaces[0].edge.is_some() => "never".to_owned(),
+        None => field.default_text().unwrap_or_default().to_owned(),
     };
 
-    let mut choices = vec![choice(
-        if design.has_preset() {
-            "As in the preset"
-        } else {
-            "None"
-        },
-        None,
-        false,
-    )];
-    choices.extend(TTL_SECONDS.map(|it| choice(&format!("{it} s TTL"), Some(it), false)));
-    choices.push(choice("60 s TTL + purge", Some(60), true));
-    Control::new("Edge cache", Input::Radio { choices })
+    let input = Input::Text {
+        value: value.map(display).unwrap_or_default(),
+        placeholder,
+        target: Target::Field(field),
+    };
+    Control::new(field.label(), input)
+}
+
+fn cache(design: &Design, case: &Case) -> Vec<Control> {
+    let namespace = &case.namespaces[0];
+    let mut controls = Vec::new();
+    if allows(case, Adjustable::Ttl) {
+        controls.push(text_box(Field::Ttl, design, case));
+    }
+
+    if namespace.edge.is_some() && allows(case, Adjustable::Purge) {
+        let choice = |label, purges| Choice {
+            is_selected: purges == is_purged(namespace),
+            ..Choice::new(label, design, |new| new.purges = Some(purges))
+        };
+        let choices = vec![choice("Off", false), choice("On", true)];
+        controls.push(Control::new("Purge on write", Input::Select { choices }));
+    }
+    controls
+}
+
+fn capacity(design: &Design, case: &Case) -> Vec<Control> {
+    if is_hosted(case) {
+        return Vec::new();
+    }
+
+    let dependent = |field, needed, reason| Control {
+        disabled: (!design.effective.contains_key(&needed)).then_some(reason),
+        ..text_box(field, design, case)
+    };
+    let mut controls = vec![
+        text_box(Field::Service, design, case),
+        dependent(Field::Concurrency, Field::Service, "needs a service time"),
+    ];
+    if design.is_shardable {
+        controls.push(dependent(
+            Field::Machines,
+            Field::Concurrency,
+            "needs concurrency",
+        ));
+    }
+    controls
+}
+
+fn slo(design: &Design, case: &Case) -> Vec<Control> {
+    let mut choices = vec![Choice::new("None", design, |new| new.slo = None)];
+    for slo in Slo::all(case, design.effective.contains_key(&Field::Concurrency)) {
+        let current = design.slo.clone().filter(|old| old.label == slo.label);
+        choices.push(Choice::new(slo.label, design, |new| {
+            new.slo = current.or(Some(slo));
+        }));
+    }
+
+    let has_other_thresholds = design.slo.is_none() && !case.thresholds.is_empty();
+    let mut controls = vec![Control {
+        label: "SLO",
+        input: Input::Select { choices },
+        disabled: has_other_thresholds.then_some(IN_THE_FILE),
+    }];
+    if let Some(slo) = &design.slo {
+        let input = Input::Text {
+            value: slo.limit.clone(),
+            placeholder: String::new(),
+            target: Target::SloLimit,
+        };
+        controls.push(Control::new("Must be below", input));
+    }
+    controls
+}
+
+fn solve_buttons(design: &Design, case: &Case) -> Vec<Control> {
+    let button = |label, field| Control::new(label, Input::Solve { field });
+
+    let mut buttons = Vec::new();
+    if allows(case, Adjustable::Ttl) {
+        buttons.push(button("Find the longest TTL", Field::Ttl));
+    }
+    let has_queues = design.effective.contains_key(&Field::Concurrency);
+    if has_queues && design.is_shardable && !is_hosted(case) {
+        buttons.push(button("Find the fewest machines", Field::Machines));
+    }
+    buttons
 }
 
 fn faults(design: &Design, case: &Case) -> Control {

@@ -1,15 +1,19 @@
 //! The part of a scenario that the builder can change.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools;
 use toml::{Table, Value};
 
-use edgelag_base::{LocationIx, Rate};
+use edgelag_base::LocationIx;
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::replication::PolicyKind;
 use edgelag_model::topology::{self, continent_of};
-use edgelag_scenario::Scenario;
+use edgelag_scenario::{Scenario, quoted};
 
 use super::edit::Settings;
+use super::field::{Field, PEAK};
+use super::slo::Slo;
 
 /// The name of the fault that the builder adds.
 const FAULT: &str = "incident";
@@ -24,14 +28,19 @@ pub(super) struct Design {
     pub(super) replicas: Vec<String>,
     /// `None` unless the file lists them one by one.
     pub(super) clients: Option<Vec<String>>,
-    /// The TTL of the edge caches as the file writes it, such as `10s`.
-    pub(super) ttl: Option<String>,
-    pub(super) purges: bool,
+    /// `None` if the file leaves purging to the preset or the default.
+    pub(super) purges: Option<bool>,
+    /// Whether the TTL also applies to a preset's upper tier, as with `--set ttl=30s`.
+    has_shared_ttl: bool,
+    pub(super) is_shardable: bool,
     pub(super) fault: Option<Fault>,
-    /// Per second; `None` if the file describes its traffic in another way.
-    pub(super) reads: Option<f64>,
-    pub(super) writes: Option<f64>,
-    pub(super) keys: Option<f64>,
+    pub(super) slo: Option<Slo>,
+    /// The fields that the file sets.
+    pub(super) values: BTreeMap<Field, Value>,
+    /// The fields after merging in the preset and parent files.
+    pub(super) effective: BTreeMap<Field, Value>,
+    /// The fields that would misrepresent the file, such as one rate among several clients.
+    pub(super) file_only: Vec<Field>,
 }
 
 #[derive(Clone, PartialEq, Debug)]
@@ -75,19 +84,22 @@ impl Design {
 
         // A control must describe all of the traffic, or it would not show what is simulated.
         let is_only_client = case.populations.iter().all(|it| it.name == *client);
-        let are_totals = traffic
-            .get("per_location")
-            .or(file.get("traffic"))
-            .is_none();
         let listed = traffic.get("at").and_then(Value::as_array).map(Vec::len);
         let are_listed = is_only_client && listed == Some(population.at.len());
-        let rate = |key: &str| {
-            let rate: Rate = traffic.get(key)?.clone().try_into().ok()?;
-            (is_only_client && are_totals).then(|| rate.as_per_second())
-        };
 
-        let own_cache = get(store, &["cache", "edge"]);
-        let is_purged = namespace.edge.iter().any(|it| it.purge.is_some());
+        let merged = Value::Table(scenario.merged_toml.parse::<Table>().ok()?);
+        let fields_in = |root| -> BTreeMap<Field, Value> {
+            let value = |field: Field| get(root, &field.path(&namespace.name, client));
+            Field::all()
+                .filter_map(|field| Some((field, value(field)?.clone())))
+                .collect()
+        };
+        let mut values = fields_in(&file);
+        values.insert(Field::Keys, Value::from(case.declared_keys().cast_signed()));
+
+        let preset = scenario.inputs[0].presets.get(&namespace.name);
+        let shardable = get(&merged, &["namespace", &namespace.name, "shardable"]);
+        let sets_purge = get(store, &["cache", "edge", "purge"]).is_some();
         let is_in_file = |fault: &Fault| {
             get(&file, &["fault", FAULT, "what", fault.kind, "at"])
                 == Some(&fault.at.clone().into())
@@ -96,20 +108,56 @@ impl Design {
         Some(Design {
             namespace: namespace.name.clone(),
             client: client.clone(),
-            policy: match scenario.inputs[0].presets.get(&namespace.name) {
+            policy: match preset {
                 Some(preset) => Policy::Preset(preset.name),
                 None => Policy::read(case, namespace),
             },
             replicas: names(case, &namespace.placement.at),
             clients: are_listed.then(|| names(case, &population.at)),
-            ttl: get(store, &["cache", "edge", "ttl"])
-                .map(|it| it.as_str().unwrap_or_default().to_owned()),
-            purges: own_cache.is_some() && is_purged,
+            purges: sets_purge.then(|| is_purged(namespace)),
+            has_shared_ttl: preset.is_some() && namespace.upper.is_some(),
             fault: Fault::all(case).into_iter().find(is_in_file),
-            reads: rate("reads"),
-            writes: rate("writes"),
-            keys: Some(case.declared_keys() as f64),
+            is_shardable: shardable.and_then(Value::as_bool).unwrap_or(true),
+            slo: Slo::read(case),
+            values,
+            effective: fields_in(&merged),
+            file_only: file_only_fields(&merged, case, client),
         })
+    }
+
+    /// Sets a field from user input. Empty input restores the default.
+    pub(super) fn enter(&mut self, field: Field, text: &str) {
+        if !text.is_empty() || field.default_text().is_none() {
+            self.values.insert(field, field.parse(text));
+        } else if field == Field::Ttl {
+            self.reset_cache();
+        } else {
+            self.values.remove(&field);
+        }
+    }
+
+    pub(super) fn reset_cache(&mut self) {
+        self.values.remove(&Field::Ttl);
+        self.purges = None;
+    }
+
+    /// Drops the settings that only made sense for the previous system.
+    pub(super) fn forget_system(&mut self) {
+        self.values
+            .retain(|field, _| !Field::CAPACITY.contains(field));
+        self.has_shared_ttl = false;
+        if !self.values.contains_key(&Field::Ttl) {
+            self.reset_cache();
+        }
+    }
+
+    /// Returns the name that `maximize` and `minimize` use for a field.
+    pub(super) fn search_key(&self, field: Field) -> String {
+        if field == Field::Ttl && self.has_shared_ttl {
+            return "ttl".to_owned();
+        }
+        let path = field.path(&self.namespace, &self.client);
+        path.into_iter().map(quoted).join(".")
     }
 
     pub(super) fn has_preset(&self) -> bool {
@@ -138,29 +186,37 @@ impl Design {
     /// The keys that express it.
     pub(super) fn settings(&self) -> Settings {
         let mut settings = Settings::new();
-        let mut add = |table: [&str; 2], entries: Vec<(&str, Option<Value>)>| {
+        let mut add = |table: &[&str], entries: Vec<(&str, Option<Value>)>| {
             for (key, value) in entries {
                 let path = table
-                    .into_iter()
+                    .iter()
+                    .copied()
                     .chain(key.split_terminator('.'))
                     .map(str::to_owned);
                 settings.extend(value.map(|it| (path.collect(), it.to_string())));
             }
         };
-        let rate = |per_second: f64| Value::from(format!("{per_second}/s"));
 
-        add(["namespace", &self.namespace], self.store_settings());
+        let require = self.slo.as_ref().map(|slo| vec![slo.to_string()].into());
+        add(&[], vec![("require", require)]);
+        add(&["namespace", &self.namespace], self.store_settings());
         add(
-            ["client", &self.client],
-            vec![
-                ("at", self.clients.clone().map(Value::from)),
-                ("reads", self.reads.map(rate)),
-                ("writes", self.writes.map(rate)),
-            ],
+            &["client", &self.client],
+            vec![("at", self.clients.clone().map(Value::from))],
         );
+        if self.values.contains_key(&Field::Peak) {
+            add(
+                &["peak", PEAK],
+                vec![("", Some(Table::new().into())), ("for", Some("60s".into()))],
+            );
+        }
+        for (field, value) in &self.values {
+            let path = field.path(&self.namespace, &self.client);
+            add(&path, vec![("", Some(value.clone()))]);
+        }
         if let Some(Fault { kind, at, .. }) = &self.fault {
             add(
-                ["fault", FAULT],
+                &["fault", FAULT],
                 vec![
                     ("", Some(Table::new().into())),
                     (&format!("what.{kind}"), Some(Table::new().into())),
@@ -179,8 +235,8 @@ impl Design {
 
         let mut settings = vec![
             (
-                "keys.count",
-                self.keys.map(|count| Value::from(count as i64)),
+                "keys.popularity",
+                table_if(self.values.contains_key(&Field::Skew)),
             ),
             (
                 "replicas",
@@ -206,14 +262,20 @@ impl Design {
             Policy::Other => vec![("replication", table_if(true))],
         });
 
-        // Otherwise, a plain TTL would inherit the purges of its preset.
-        let no_purges = (self.has_preset() && self.ttl.is_some()).then(|| "off".into());
+        let ttl = self.values.get(&Field::Ttl);
+        let purges = self.purges == Some(true);
+        let no_purges = (self.purges == Some(false)).then(|| "off".into());
         settings.extend([
-            ("cache.edge", table_if(self.ttl.is_some() || self.purges)),
-            ("cache.edge.ttl", self.ttl.as_deref().and_then(text)),
-            ("cache.edge.purge", table_if(self.purges).or(no_purges)),
-            ("cache.edge.purge.by", self.purges.then(|| "key".into())),
+            (
+                "cache.edge",
+                table_if(ttl.is_some() || self.purges.is_some()),
+            ),
+            ("cache.edge.purge", table_if(purges).or(no_purges)),
+            ("cache.edge.purge.by", purges.then(|| "key".into())),
         ]);
+        if self.has_shared_ttl {
+            settings.push(("cache.upper.ttl", ttl.cloned()));
+        }
         settings
     }
 }
@@ -271,6 +333,33 @@ impl Fault {
         }
         faults
     }
+}
+
+pub(super) fn is_purged(namespace: &Namespace) -> bool {
+    namespace.edge.iter().any(|tier| tier.purge.is_some())
+}
+
+fn file_only_fields(merged: &Value, case: &Case, client: &str) -> Vec<Field> {
+    let has = |path: &[&str]| get(merged, path).is_some();
+    let has_other_than = |path: &[&str], name: &str| {
+        let table = get(merged, path).and_then(Value::as_table);
+        table.is_some_and(|table| table.keys().any(|key| key != name))
+    };
+    let namespace = &case.namespaces[0].name;
+    let are_totals = !has_other_than(&["client"], client)
+        && !has(&["traffic"])
+        && !has(&["client", client, "per_location"]);
+
+    let is_file_only = |field: &Field| match field {
+        Field::Reads | Field::Writes => !are_totals || !has(&field.path(namespace, client)),
+        Field::Skew => {
+            has_other_than(&["namespace", namespace, "keys", "popularity"], "zipf")
+                || has(&["client", client, "keys", "popularity"])
+        }
+        Field::Peak => has_other_than(&["peak"], PEAK),
+        _ => false,
+    };
+    Field::all().filter(is_file_only).collect()
 }
 
 fn get<'v>(table: &'v Value, path: &[&str]) -> Option<&'v Value> {

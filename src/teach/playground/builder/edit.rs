@@ -1,7 +1,7 @@
 //! Changes keys in the text of a scenario, and keeps the rest of the text as it is.
 
 use indexmap::IndexMap;
-use toml_edit::{DocumentMut, Item, Table, TableLike};
+use toml_edit::{DocumentMut, InlineTable, Item, Table, TableLike};
 
 /// Values in TOML by their paths. A table comes before its keys.
 pub(super) type Settings = IndexMap<Vec<String>, String>;
@@ -45,6 +45,12 @@ fn set(mut table: &mut dyn TableLike, path: &[String], value: &str) -> Option<()
             let mut child = Table::new();
             child.set_implicit(true);
             child.set_dotted(depth >= HEADER_DEPTH);
+            if let Some(count) = table
+                .get(key)
+                .filter(|item| key == "keys" && item.is_integer())
+            {
+                child.insert("count", count.clone());
+            }
             table.insert(key, Item::Table(child));
         }
         table = table.get_mut(key)?.as_table_like_mut()?;
@@ -52,6 +58,12 @@ fn set(mut table: &mut dyn TableLike, path: &[String], value: &str) -> Option<()
 
     let mut value: toml_edit::Value = value.parse().ok()?;
     value.decor_mut().clear();
+    let is_marker = value.as_inline_table().is_some_and(InlineTable::is_empty);
+    if is_marker && table.get(last).is_some_and(Item::is_table_like) {
+        // The table already exists, and may have keys that no control covers.
+        return Some(());
+    }
+
     if let Some(old) = table.get_mut(last).and_then(Item::as_value_mut) {
         value.decor_mut().clone_from(old.decor());
         *old = value;

@@ -7,17 +7,22 @@
 mod controls;
 mod design;
 mod edit;
+mod field;
+mod slo;
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use edgelag_model::case::Case;
 use edgelag_model::topology::{self, Location};
-use edgelag_scenario::Scenario;
+use edgelag_report::Extent;
+use edgelag_scenario::{Scenario, exceeded_limits, why_no_value};
 
 use super::error::RequestError;
 use super::scenario_text::ScenarioText;
 pub(super) use controls::Control;
 use design::{Design, Fault};
+use field::Field;
 
 /// The scenario that the page opens with.
 pub(super) const START: &str = include_str!("start.toml");
@@ -27,6 +32,10 @@ const CITIES: [&str; 10] = [
     "SJC", "IAD", "GRU", "LHR", "FRA", "JNB", "BOM", "SIN", "NRT", "SYD",
 ];
 
+/// The trials for each value that a search tries. Without a cap, values near the SLO's limit use
+/// their whole budget, and a search takes minutes. The cap errs toward values that clearly pass.
+const SEARCH_TRIALS: u32 = 10;
+
 /// A click on a control.
 #[derive(Debug, Deserialize)]
 pub(super) struct Change {
@@ -34,7 +43,7 @@ pub(super) struct Change {
     scenario: ScenarioText,
     /// The label of the control.
     control: String,
-    /// The label of a choice, or a number.
+    /// The label of a choice, or the text that was entered.
     choice: String,
 }
 
@@ -42,6 +51,24 @@ pub(super) struct Change {
 #[derive(Debug, Serialize)]
 pub(super) struct Changed {
     text: String,
+}
+
+/// A click on a solve button.
+#[derive(Debug, Deserialize)]
+pub(super) struct Solve {
+    #[serde(flatten)]
+    pub(super) scenario: ScenarioText,
+    /// The button's label.
+    control: String,
+}
+
+/// The result of a search, which the page applies as an ordinary [`Change`].
+#[derive(Debug, Serialize)]
+pub(super) struct Solved {
+    control: &'static str,
+    /// `None` if no value passes.
+    choice: Option<String>,
+    verdict: Option<String>,
 }
 
 /// The locations that the map shows even if they are empty.
@@ -64,50 +91,138 @@ pub(super) fn controls(scenario: &Scenario, text: &str) -> Vec<Control> {
 /// # Errors
 /// The choice does not exist, is disabled, or would make the scenario invalid.
 pub(super) fn change(change: &Change) -> Result<Changed, RequestError> {
-    let Change {
-        scenario,
-        control,
-        choice,
-    } = change;
-    let unknown = || RequestError::UnknownChoice {
-        control: control.clone(),
-    };
+    let editor = Editor::open(&change.scenario, &change.control)?;
+    let old = &editor.design;
+    let mut new = editor.control.choose(&change.choice, old)?;
+    let fault = new.fault.take();
 
-    let loaded = scenario.load()?;
-    let old = Design::read(&loaded, &scenario.text).ok_or_else(unknown)?;
-    let all = controls::controls(&old, &loaded.cases[0]);
-    let control = all
-        .iter()
-        .find(|it| it.label == control)
-        .ok_or_else(unknown)?;
-    let mut new = control.choose(choice, &old)?;
-
-    let write = |design: &Design| {
-        let text = edit::rewrite(&scenario.text, &old.settings(), &design.settings())
-            .ok_or_else(unknown)?;
-        match (ScenarioText {
-            text: text.clone(),
-            ..scenario.clone()
-        })
-        .load()
-        {
-            Ok(loaded) => Ok((text, loaded)),
-            Err(error) => Err(RequestError::Impossible(
-                (&error.diagnostics)
-                    .into_iter()
-                    .map(|it| &it.message)
-                    .join("; "),
-            )),
+    if new.policy != old.policy && (new.has_preset() || old.has_preset()) {
+        new.forget_system();
+        // A hosted service may not allow the previous system's cache.
+        if new.values.contains_key(&Field::Ttl) && controls::is_hosted(&editor.write(&new)?.case) {
+            new.reset_cache();
         }
-    };
-
-    // What a fault can strike depends on the locations that the rest of the change leaves.
-    if let Some(fault) = new.fault.take() {
-        let (_, healthy) = write(&new)?;
-        let mut possible = Fault::all(&healthy.cases[0]).into_iter();
-        new.fault = possible.find(|it| it.label == fault.label);
     }
 
-    let (text, _) = write(&new)?;
+    // What a fault can strike depends on the locations that the rest of the change leaves.
+    if let Some(fault) = fault {
+        let mut possible = Fault::all(&editor.write(&new)?.case).into_iter();
+        new.fault = possible.find(|other| other.label == fault.label);
+    }
+
+    let Draft { text, case } = editor.write(&new)?;
+    if new.values.get(&Field::Ttl) != old.values.get(&Field::Ttl) {
+        check_min_ttl(&case)?;
+    }
+    check_thresholds(&case)?;
     Ok(Changed { text })
+}
+
+/// Searches for the longest TTL or the fewest machines, as `maximize` and `minimize` do.
+///
+/// # Errors
+/// Fails if the button doesn't exist, there's no SLO, or the run fails.
+pub(super) fn solve(request: &Solve) -> Result<Solved, RequestError> {
+    let Solve { scenario, control } = request;
+    let editor = Editor::open(scenario, control)?;
+    let field = editor
+        .control
+        .unknown()
+        .ok_or_else(|| unknown_choice(control))?;
+    if editor.case.thresholds.is_empty() {
+        return Err(RequestError::Impossible("Choose an SLO first.".to_owned()));
+    }
+
+    let key = editor.design.search_key(field);
+    let options = match field {
+        Field::Ttl => scenario.options().maximize(key),
+        _ => scenario.options().minimize(key),
+    };
+    let results = edgelag_api::run(&scenario.text, &options.trials(SEARCH_TRIALS))?;
+    let summary = results.with_bundle(|bundle| bundle.summary(&bundle.decision(), Extent::Usual));
+
+    Ok(Solved {
+        control: field.label(),
+        choice: results.solved().pop().and_then(|solved| solved.text),
+        verdict: summary.lines.into_iter().next(),
+    })
+}
+
+/// A loaded scenario, and the control that a request names.
+struct Editor<'a> {
+    scenario: &'a ScenarioText,
+    case: Case,
+    design: Design,
+    control: Control,
+}
+
+/// A valid scenario after an edit.
+struct Draft {
+    text: String,
+    case: Case,
+}
+
+impl<'a> Editor<'a> {
+    fn open(scenario: &'a ScenarioText, label: &str) -> Result<Editor<'a>, RequestError> {
+        let mut loaded = scenario.load()?;
+        let design = Design::read(&loaded, &scenario.text).ok_or_else(|| unknown_choice(label))?;
+        let case = loaded.cases.swap_remove(0);
+
+        let control = controls::controls(&design, &case)
+            .into_iter()
+            .find(|control| control.label == label)
+            .ok_or_else(|| unknown_choice(label))?;
+        Ok(Editor {
+            scenario,
+            case,
+            design,
+            control,
+        })
+    }
+
+    fn write(&self, new: &Design) -> Result<Draft, RequestError> {
+        let mut edited = self.scenario.clone();
+        edited.text = edit::rewrite(&edited.text, &self.design.settings(), &new.settings())
+            .ok_or_else(|| unknown_choice(self.control.label))?;
+
+        let mut loaded = edited.load().map_err(|error| {
+            let diagnostics = (&error.diagnostics).into_iter();
+            RequestError::Impossible(diagnostics.map(|error| &error.message).unique().join("; "))
+        })?;
+        Ok(Draft {
+            text: edited.text,
+            case: loaded.cases.swap_remove(0),
+        })
+    }
+}
+
+/// Rejects a TTL that the preset forbids. The loader only warns about it.
+fn check_min_ttl(case: &Case) -> Result<(), RequestError> {
+    let mut exceeded = case
+        .namespace_indices()
+        .flat_map(|index| exceeded_limits(case, index));
+    match exceeded.find(|limit| limit.key == "min_ttl") {
+        Some(limit) => Err(RequestError::Impossible(format!(
+            "This system doesn't allow {}.",
+            limit.text
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Rejects a change that leaves the SLO with nothing to measure.
+fn check_thresholds(case: &Case) -> Result<(), RequestError> {
+    let mut thresholds = case.thresholds.iter();
+    match thresholds.find_map(|threshold| why_no_value(case, &threshold.selection)) {
+        Some(reason) => Err(RequestError::Impossible(format!(
+            "The SLO would have no value: {reason}."
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn unknown_choice(control: &str) -> RequestError {
+    RequestError::UnknownChoice {
+        control: control.to_owned(),
+    }
 }

@@ -41,18 +41,17 @@ macro_rules! lessons {
 lessons! {
     "01-how-eventual",
     "02-one-more-reply",
-    "03-seconds-or-versions",
+    "03-how-sure",
     "04-strict-quorum",
     "05-what-a-ttl-costs",
-    "06-which-ttl",
+    "06-deleted-file",
     "07-do-tiers-add",
     "08-my-own-write",
     "09-vanishing-likes",
-    "10-ttl-purge-or-both",
+    "10-two-primaries",
     "11-partition",
-    "12-how-sure",
+    "12-majority",
     "13-lost-in-a-failover",
-    "14-deleted-file",
 }
 
 /// All lessons, in order.

@@ -2,13 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::MetricKey;
+use edgelag_report::Chart;
 use edgelag_report::charts::NamedValue;
-use edgelag_report::{Chart, amount};
 
 use super::catalog::lesson_named;
-use super::lesson::{Lesson, LessonResult, Mistake, Prediction, QuizOption, Reading, Unit};
-use super::outcome::{Drawing, run};
+use super::lesson::{Lesson, LessonResult, Mistake, Prediction, QuizOption, Unit};
+use super::outcome::Drawing;
 use crate::playground::error::RequestError;
 
 /// A prediction within this factor of the result is right: it may differ by rounding.
@@ -99,9 +98,6 @@ fn on_number(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Option<Feedb
     if grade == Grade::Wrong {
         let explains = |mistake: &&Mistake| (mistake.range[0]..=mistake.range[1]).contains(&number);
         remarks.extend(mistakes.iter().find(explains).map(|it| it.because.clone()));
-        if result.reading == Reading::Setting {
-            remarks.extend(consequence(lesson, number));
-        }
     }
 
     Some(Feedback {
@@ -132,23 +128,6 @@ fn grade(result: &LessonResult, number: f64) -> Grade {
 /// The larger of two numbers divided by the smaller; infinite if only one is zero.
 fn ratio(a: f64, b: f64) -> f64 {
     if a == b { 1.0 } else { a.max(b) / a.min(b) }
-}
-
-/// What a predicted setting leads to; `None` if the scenario does not allow it.
-fn consequence(lesson: &Lesson, number: f64) -> Option<String> {
-    let unit = lesson.result.unit;
-    let key = &lesson.controls.first()?.key;
-    let results = run(lesson, vec![format!("{key}={number}{}", unit.symbol())]).ok()?;
-
-    let mut rows = results.summary().rows();
-    let row = rows.find(|row| row.is_overall() && lesson.result.measures(row.measure()))?;
-    let metric = MetricKey::all().find(|metric| metric.row_keys()[0] == row.measure())?;
-    Some(format!(
-        "{} with {}: {}.",
-        lesson.thresholds.get(&metric.to_string())?,
-        unit.write(number),
-        amount(metric, row.estimate.value)
-    ))
 }
 
 fn comparison(result: &LessonResult, prediction: f64) -> Chart {

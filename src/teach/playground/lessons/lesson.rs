@@ -108,8 +108,6 @@ pub struct LessonResult {
     pub label: String,
     /// The columns `op`, `metric` and `stat` of its row in `summary.csv`.
     pub row: [String; 3],
-    /// The namespace of the row, if the scenario has several with this row.
-    pub namespace: Option<String>,
     /// How the value follows from the row.
     #[serde(default)]
     pub reading: Reading,
@@ -136,9 +134,6 @@ pub enum Reading {
     Value,
     /// It is the upper end of the 95% interval.
     UpperBound,
-    /// It is the value of the first control with which the estimate reaches the limit of its
-    /// threshold.
-    Setting,
 }
 
 /// The unit of a lesson's result.

@@ -142,7 +142,7 @@ fn status_in_lesson(check: &Check) -> Status {
 ///
 /// # Errors
 /// The scenario does not allow a setting.
-pub(super) fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::Error> {
+fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::Error> {
     let mut options = Options::new().name(lesson.name);
     for setting in settings {
         options = options.set(setting);

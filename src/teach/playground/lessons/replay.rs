@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_base::{Duration, KeyId, Time};
+use edgelag_base::{Duration, KeyId, LocationIx, Time};
 use edgelag_explain::ReadSelector;
 use edgelag_model::case::Case;
 
@@ -33,11 +33,16 @@ impl Lesson {
             .namespace_indices()
             .find(|&it| case.namespaces[it].name == story.namespace);
         let time = |nanos: i64| Time::ZERO + Duration::from_nanos(nanos.max(0) as u64);
+        let read = story.featured.map(|position| &story.operations[position]);
 
         Ok(RecordingSelector {
             key: namespace.map(|it| (it, KeyId(story.key))),
             period: Some((time(story.from_ns), time(story.until_ns))),
-            read: None,
+            read: read.map(|read| ReadSelector {
+                location: Some(LocationIx(read.location)),
+                at: Some(time(read.begun_ns)),
+                ..ReadSelector::default()
+            }),
         })
     }
 

@@ -1,10 +1,9 @@
 // The first surprise: the player changes their picture, and Tokyo still has the old one.
 
 import { counted } from "../../common/format.js";
-import { go } from "../main.js";
 import { askParis, map, markCities, showPicture } from "../map.js";
 import { animate } from "../motion.js";
-import { lead, nextButton, offer, player, say } from "../stage.js";
+import { go, lead, nextButton, offer, player, say } from "../stage.js";
 import { CACHES, PARIS, TOKYO, answerAt, cityName } from "../trial.js";
 
 /** The time of the player's first question, in seconds after the change. */

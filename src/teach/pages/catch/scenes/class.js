@@ -5,8 +5,7 @@ import { byId, h } from "../../common/dom.js";
 import { counted } from "../../common/format.js";
 import { Chart, describeChart } from "../chart.js";
 import { drawingOf, eachSecond, pointsOf, trueLine } from "../drawing.js";
-import { go } from "../main.js";
-import { button, lead, offer, quietButton, say } from "../stage.js";
+import { button, go, lead, offer, quietButton, say } from "../stage.js";
 import { MINUTE } from "../trial.js";
 
 /** More lines would merge into a surface. */

@@ -2,9 +2,8 @@
 
 import { byId } from "../../common/dom.js";
 import { CACHE_LESSONS, HAS_PLAYGROUND, lessonItem } from "../links.js";
-import { go } from "../main.js";
 import { sendDrawing } from "../share.js";
-import { offer, player, quietButton, say } from "../stage.js";
+import { go, offer, player, quietButton, say } from "../stage.js";
 import { MINUTE } from "../trial.js";
 
 export function playEnd() {

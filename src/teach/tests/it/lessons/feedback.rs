@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use edgelag_teach::playground::{Lesson, Prediction, Reading, lessons};
+use edgelag_teach::playground::{Lesson, Prediction, lessons};
 
 use super::{ask, lesson};
 
@@ -10,7 +10,7 @@ fn predict(lesson: &Lesson, prediction: f64) -> Value {
     ask(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
-/// By hand. The answers are 63 ms, 76%, 117 s, 80%, 63% and 2%.
+/// By hand. The answers are 63 ms, 76%, 117 s, 80%, 63% and 6.6%.
 #[test]
 fn close_means_close() {
     let examples = [
@@ -27,10 +27,10 @@ fn close_means_close() {
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),
         (9, 70.0, "Close"),
-        // Two points are all of it.
-        (10, 0.0, "Too low"),
-        (10, 4.0, "Too high"),
-        (10, 2.2, "Close"),
+        // For a small rate, a few points are a large error.
+        (6, 0.0, "Too low"),
+        (6, 9.0, "Too high"),
+        (6, 7.5, "Close"),
     ];
 
     for (number, prediction, verdict) in examples {
@@ -57,13 +57,7 @@ fn each_number_gets_the_feedback_that_was_written_for_it() {
         assert_eq!(right["remarks"], json!([]), "{}", lesson.name);
 
         for mistake in mistakes {
-            // A predicted setting is simulated, so one end has to do.
-            let ends = if lesson.result.reading == Reading::Setting {
-                1
-            } else {
-                2
-            };
-            for &prediction in &mistake.range[..ends] {
+            for prediction in mistake.range {
                 let feedback = predict(lesson, prediction);
                 let context = format!("{}: {prediction}", lesson.name);
                 assert_eq!(feedback["grade"], "wrong", "{context}");
@@ -91,19 +85,6 @@ fn one_option_is_right_and_the_others_lead_to_it() {
             assert!(feedback.to_string().contains(&right[0].text), "{feedback}");
         }
     }
-}
-
-/// Expected: 0.26% for 20 s by the formula in the notes of lesson 6, with the chance of 200 writes.
-#[test]
-fn a_wrong_ttl_is_simulated() {
-    let feedback = predict(lesson(6), 20.0);
-    let remark = feedback["remarks"][0].as_str().unwrap();
-    let share = remark
-        .strip_prefix("Readers who see a stale price with 20 s: ")
-        .and_then(|rest| rest.strip_suffix("%."));
-
-    let share: f64 = share.expect(remark).parse().unwrap();
-    assert!((0.22..0.32).contains(&share), "{remark}");
 }
 
 #[test]

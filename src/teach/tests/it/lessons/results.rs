@@ -1,7 +1,8 @@
 //! The result of each lesson has one value, and the other numbers in its texts are true.
 
 use edgelag_api::Results;
-use edgelag_experiment::Row;
+use edgelag_experiment::{Row, Scope};
+use edgelag_model::case::{Phase, Stage};
 use edgelag_report::amount;
 use edgelag_teach::playground::{Lesson, Prediction, Reading, Unit, lessons, theory_rows};
 
@@ -11,10 +12,10 @@ use super::{lesson, run};
 #[track_caller]
 fn own_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a Row {
     let result = &lesson.result;
+    // Rates aren't averaged across an incident, so lesson 12 has no overall row.
+    let partition = Scope::for_namespace("bookings").in_phase(Phase::for_all(Stage::During));
     let is_own = |row: &&Row| {
-        let namespace = row.scope().namespace_or_star();
-        let is_in_namespace = result.namespace.as_ref().is_none_or(|own| own == namespace);
-        row.is_overall() && result.measures(row.measure()) && is_in_namespace
+        (row.is_overall() || *row.scope() == partition) && result.measures(row.measure())
     };
 
     let row = results.summary().rows().find(is_own);
@@ -36,7 +37,7 @@ fn reported(number: usize, settings: &[&str], names: [&str; 3]) -> String {
 #[test]
 #[ignore = "slow"]
 fn each_result_is_what_the_report_and_the_formulas_say() {
-    let with_formula = [1, 2, 3, 5, 6, 8, 9, 10];
+    let with_formula = [1, 2, 5, 8, 9];
 
     for (number, lesson) in (1..).zip(lessons()) {
         let results = run(lesson, &[]);
@@ -45,11 +46,8 @@ fn each_result_is_what_the_report_and_the_formulas_say() {
         let found = match lesson.result.reading {
             Reading::Value => Some(write(row.estimate.value)),
             Reading::UpperBound => row.estimate.interval.map(|(_, high)| write(high)),
-            Reading::Setting => None,
         };
-        if lesson.result.reading != Reading::Setting {
-            assert_eq!(found, Some(lesson.result.text()), "{}", lesson.name);
-        }
+        assert_eq!(found, Some(lesson.result.text()), "{}", lesson.name);
 
         let theory = theory_rows(&results);
         let has_formula = theory.iter().any(|known| known.simulated.key == row.key);
@@ -112,13 +110,7 @@ fn other_numbers_in_the_texts_are_those_of_the_report() {
         (&lesson(2).finding, reported(2, &[], MEDIAN)),
         (&lesson(2).finding, reported(2, &["r=1"], MEDIAN)),
         (&lesson(5).finding, reported(5, &[], HITS)),
-        (&lesson(6).finding, reported(6, &[], STALE)),
         (&lesson(9).teacher, reported(9, &[], LOST_UPDATES)),
-        (&lesson(10).summary, reported(10, &["ttl=60s"], STALE)),
-        (
-            &lesson(10).summary,
-            reported(10, &["ttl=60s", "purge=off"], STALE),
-        ),
     ];
     for (text, value) in quotes {
         let text = text.replace('\n', " ");
@@ -141,19 +133,26 @@ fn waiting_for_all_copies_does_not_keep_reads_in_order() {
     assert_ne!(reported(4, &["r=1", "w=3"], regressed), "0%");
 }
 
-/// Expected: the closed form for a TTL, which gives 0.099% for 8 s and 0.11% for 9 s.
+/// By hand: bookings fail wherever no majority is reachable. The tolerance covers an election,
+/// which takes up to 2 of the partition's 120 seconds.
 #[test]
-fn the_ttl_of_lesson_6_is_the_longest_that_keeps_the_limit() {
-    let lesson = lesson(6);
-    let by_formula = |seconds: f64| {
-        let results = run(lesson, &[&format!("ttl={seconds}s"), "trials=2"]);
-        let mut theory = theory_rows(&results).into_iter();
-        let stale = theory.find(|known| lesson.result.measures(known.simulated.measure()));
-        stale.expect("a formula is known").theory
-    };
+#[ignore = "slow"]
+fn only_the_majority_side_of_lesson_12_keeps_working() {
+    let lesson = lesson(12);
+    let placements = [
+        ("unchanged", 0.8),
+        ("add Tokyo", 1.0),
+        ("replace Melbourne with Tokyo", 0.2),
+    ];
 
-    assert!(by_formula(lesson.result.value) < 0.001);
-    assert!(by_formula(lesson.result.value + 1.0) > 0.001);
+    for (choice, expected) in placements {
+        let setting = lesson.controls[0].setting(choice).unwrap();
+        let errors = own_row(&run(lesson, &[&setting]), lesson).estimate.value;
+        assert!(
+            (errors - expected).abs() < 2.0 / 120.0,
+            "{choice}: {errors}"
+        );
+    }
 }
 
 /// By hand: 100 orders per second times the lag, however long the failover takes.
@@ -177,8 +176,8 @@ fn the_failover_of_lesson_13_loses_the_orders_of_one_lag() {
 /// T = 600 s that is 23.9 with R = 60 s and 7.38 with R = 300 s; for T = 120 s and R = 60 s, 1.38.
 #[test]
 #[ignore = "slow"]
-fn the_blank_pages_of_lesson_14_follow_the_closed_form() {
-    let lesson = lesson(14);
+fn the_blank_pages_of_lesson_6_follow_the_closed_form() {
+    let lesson = lesson(6);
     let cases: [(&[&str], f64); 3] = [
         (&[], 23.9),
         (&["client.visitors.steps.2.keep=5min"], 7.38),

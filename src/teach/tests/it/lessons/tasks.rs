@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use edgelag_scenario::{Setting, load};
-use edgelag_teach::playground::{Control, Lesson, Reading, lessons};
+use edgelag_teach::playground::{Control, Lesson, lessons};
 
 use super::{ask, lesson, run};
 
@@ -30,10 +30,9 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
         let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
         assert_eq!(solution["is_solved"], true, "{}: {solution}", lesson.name);
 
-        // A chart that stays the same, or turns to another namespace, hides what the student did.
+        // A chart that stays the same hides what the student did.
         if has_chart {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
-            assert_eq!(lesson.result.namespace, None, "{}", lesson.name);
         }
 
         // Each threshold is in the words of the story, and the first shows no second value of the
@@ -47,8 +46,7 @@ fn the_controls_reach_a_solution_and_do_not_start_at_one() {
                 .any(|label| threshold["label"] == **label);
             assert!(is_worded, "{}: {threshold}", lesson.name);
         }
-        let has_other_threshold =
-            lesson.result.reading == Reading::Setting || ["01", "11"].contains(&&lesson.name[..2]);
+        let has_other_threshold = ["01", "11"].contains(&&lesson.name[..2]);
         if !has_other_threshold {
             assert_eq!(
                 thresholds[0]["value"],
@@ -120,25 +118,51 @@ fn no_text_for_students_has_a_key_or_code() {
 #[test]
 #[ignore = "slow"]
 fn shortcuts_miss_a_threshold_and_second_ways_do_not() {
-    let attempts: [(usize, &[&str], bool); 13] = [
+    let attempts: [(usize, &[&str], bool); 17] = [
         (1, &["2"], false),
         (2, &["3", "1"], false),
         (4, &["repairs it in the background"], false),
+        (6, &["30 s", "1 min"], false),
         (7, &["5 s", "60 s", "it got the article"], false),
         (7, &["60 s", "5 s", "it got the article"], false),
         (7, &["30 s", "30 s", "it got the article"], false),
-        (8, &["60 s", "yes"], true),
+        (8, &["60 s", "yes"], false),
+        (8, &["9 s", "no"], false),
         (9, &["the phone, with compare-and-set"], false),
-        (10, &["20 s", "none"], false),
+        (10, &["immediately", "the last write wins"], false),
+        (10, &["immediately", "count per city, then add"], true),
         (11, &["2", "yes"], false),
+        (12, &["add Tokyo", "a majority"], false),
+        (12, &["unchanged", "any replica"], false),
         (13, &["2 s", "20 ms", "at once"], false),
         (13, &["10 s", "200 ms", "when a standby has it"], false),
-        (14, &["30 s", "1 min"], false),
     ];
 
     for (number, choices, solves) in attempts {
         let outcome = attempt(lesson(number), choices);
         assert_eq!(outcome["is_solved"], solves, "{number}: {choices:?}");
+    }
+}
+
+/// Returns the operation that a lesson's replay features for this scenario text.
+fn featured_operation(lesson: &Lesson, text: &str) -> Value {
+    let recording = ask(&json!({ "request": "record", "name": lesson.name, "text": text }));
+    let position = recording["featured"].as_u64().expect(lesson.name);
+    recording["operations"][usize::try_from(position).unwrap()].clone()
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_solution_replays_the_same_read_and_it_is_fresh() {
+    for lesson in lessons().iter().filter(|lesson| lesson.moments.is_some()) {
+        let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
+        let before = featured_operation(lesson, lesson.scenario);
+        let after = featured_operation(lesson, solution["text"].as_str().unwrap());
+
+        assert_eq!(after["location"], before["location"], "{}", lesson.name);
+        assert_eq!(after["begun_ns"], before["begun_ns"], "{}", lesson.name);
+        assert!(after["version"].is_number(), "{}", lesson.name);
+        assert_eq!(after["behind"], 0, "{}", lesson.name);
     }
 }
 
@@ -160,8 +184,8 @@ fn unknown_buttons_are_refused() {
 
 #[test]
 #[ignore = "slow"]
-fn the_chart_of_lesson_14_says_that_the_script_is_gone() {
-    let chart = attempt(lesson(14), &["10 min", "1 min"])["chart"].to_string();
+fn the_chart_of_lesson_6_says_that_the_script_is_gone() {
+    let chart = attempt(lesson(6), &["10 min", "1 min"])["chart"].to_string();
     assert!(
         chart.contains("reads scripts") && chart.contains("is gone"),
         "{chart}"

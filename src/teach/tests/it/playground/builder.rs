@@ -54,7 +54,8 @@ fn every_choice_takes_effect() {
         ],
         &[
             ("Replication", "Consensus"),
-            ("Edge cache", "60 s TTL + purge"),
+            ("Cache TTL", "60s"),
+            ("Purge on write", "On"),
             ("Fault", "Replica down: Washington"),
         ],
         &[("Or a preset", "etcd")],
@@ -81,10 +82,7 @@ fn every_choice_takes_effect() {
 #[test]
 fn comments_and_other_settings_stay() {
     let text = QUICKSTART.replace("\"10s\"", "\"10s\"  # measured");
-    let changed = after(
-        &text,
-        &[("Edge cache", "60 s TTL"), ("Read quorum (R)", "2")],
-    );
+    let changed = after(&text, &[("Cache TTL", "60s"), ("Read quorum (R)", "2")]);
     assert_eq!(
         changed,
         text.replace("\"10s\"", "\"60s\"").replace("r = 1", "r = 2")
@@ -94,10 +92,15 @@ fn comments_and_other_settings_stay() {
 #[test]
 fn taking_a_choice_back_restores_the_text() {
     let clicks = [
-        ("Edge cache", "60 s TTL + purge"),
+        ("Cache TTL", "60s"),
+        ("Purge on write", "On"),
         ("Fault", "Partition Asia"),
         ("Fault", "Replica down: Frankfurt"),
-        ("Edge cache", "None"),
+        ("Peak factor", "3"),
+        ("SLO", "Stale reads"),
+        ("SLO", "None"),
+        ("Peak factor", ""),
+        ("Cache TTL", ""),
         ("Fault", "None"),
     ];
     assert_eq!(after(&start(), &clicks), start());
@@ -134,16 +137,30 @@ fn impossible_choices_are_explained() {
 }
 
 #[test]
-fn a_plain_ttl_turns_off_the_purges_of_a_preset() {
-    let clicks = [
-        ("Or a preset", "CDN with purges"),
-        ("Edge cache", "60 s TTL"),
-    ];
-    let text = after(&start(), &clicks);
-    assert!(is_selected(&text, "Edge cache", "60 s TTL"));
+fn purging_follows_the_preset_until_it_is_turned_off() {
+    let text = after(
+        &start(),
+        &[("Or a preset", "CDN with purges"), ("Cache TTL", "60s")],
+    );
+    assert!(is_selected(&text, "Purge on write", "On"));
 
-    let inheriting = text.replace(r#"cache.edge.purge = "off""#, "");
-    assert!(is_selected(&inheriting, "Edge cache", "60 s TTL + purge"));
+    let text = after(&text, &[("Purge on write", "Off")]);
+    assert!(is_selected(&text, "Purge on write", "Off"));
+}
+
+#[test]
+fn an_unshardable_preset_has_no_machine_controls() {
+    let all = controls(&after(&start(), &[("Or a preset", "etcd")]));
+    for label in ["Machines per replica", "Find the fewest machines"] {
+        assert!(all.iter().all(|control| control["label"] != label));
+    }
+}
+
+#[test]
+fn adding_skew_keeps_a_shorthand_key_count() {
+    let uniform = start().replace("{ count = 100, popularity.zipf = 0.99 }", "123");
+    let text = after(&uniform, &[("Key skew (Zipf)", "0.5")]);
+    assert!(text.contains("keys.count = 123"), "{text}");
 }
 
 #[test]
@@ -154,9 +171,7 @@ fn a_rate_has_no_control_unless_it_is_the_total() {
         start() + "[client.visitors]\nat = 'SYD'\nreads = '1/s'",
     ] {
         assert!(
-            controls(&text)
-                .iter()
-                .all(|it| it["label"] != "Reads per second"),
+            controls(&text).iter().all(|it| it["label"] != "Reads"),
             "{text}"
         );
     }
@@ -174,9 +189,6 @@ fn a_single_copy_becomes_the_primary_of_a_second_replica() {
 /// Otherwise, the preset would get the credit for the stale reads that vanish with the cache.
 #[test]
 fn a_preset_keeps_the_chosen_cache() {
-    let text = after(
-        &start(),
-        &[("Edge cache", "10 s TTL"), ("Or a preset", "etcd")],
-    );
-    assert!(is_selected(&text, "Edge cache", "10 s TTL"));
+    let text = after(&start(), &[("Cache TTL", "10s"), ("Or a preset", "etcd")]);
+    assert!(text.contains(r#"cache.edge.ttl = "10s""#), "{text}");
 }

@@ -1,0 +1,122 @@
+// Questions that the builder must answer without TOML.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { assertIncludes } from "../support/assert.js";
+import { Playground } from "./playground.js";
+
+/** Opens a new system, and applies the choices in order. */
+async function build(t, choices) {
+  const playground = await Playground.open(t);
+  for (const [label, choice] of Object.entries(choices)) await playground.choose(label, choice);
+  return playground;
+}
+
+test("a button finds the longest TTL within an SLO", async (t) => {
+  const playground = await Playground.open(t);
+  await playground.solve("Find the longest TTL");
+  assertIncludes(await playground.text("#rejection"), "Choose an SLO");
+
+  await playground.choose("SLO", "Max staleness");
+  await playground.choose("Must be below", "20");
+  await playground.solve("Find the longest TTL");
+
+  // Staleness is at most the TTL plus the worst-case network delays, which are under 2 s.
+  assert.match(await playground.control("Cache TTL").inputValue(), /^1[89](\.\d+)?s$/);
+  assertIncludes(await playground.tile("Max staleness"), "✓");
+  playground.assertQuiet();
+});
+
+test("a button sizes the machines for a peak", async (t) => {
+  const playground = await build(t, {
+    Replicas: "Frankfurt",
+    Keys: "10000",
+    "Key skew (Zipf)": "",
+    "Service time": "18",
+    "Concurrency per machine": "2",
+    "Peak factor": "3",
+    SLO: "Utilization",
+  });
+  assertIncludes(await playground.tile("Utilization"), "✗");
+  await playground.solve("Find the fewest machines");
+
+  // 3 × 105 requests/s × 18 ms / 2 keeps 2.8 machines busy: 95% of three, or 71% of four.
+  assert.equal(await playground.control("Machines per replica").inputValue(), "4");
+  assertIncludes(await playground.tile("Utilization"), "✓");
+  playground.assertQuiet();
+});
+
+test("multi-primary trades errors for stale reads, and the tiles stay in place", async (t) => {
+  const playground = await build(t, {
+    Replicas: "Singapore",
+    Replication: "Consensus",
+    Fault: "Partition Asia",
+  });
+  const names = () => playground.page.locator("#tiles li > span").allInnerTexts();
+  const before = await names();
+
+  await playground.choose("Replication", "Multi-primary");
+  assert.deepEqual(await names(), before);
+  for (const errors of ["Read errors", "Write errors"])
+    assert.match(await playground.tile(errors), /(never|none seen) was 9\d[\d.]*% · better/);
+  assert.match(await playground.tile("Stale reads"), /\d% was never · worse/);
+});
+
+test("another preset fixes the theme example", async (t) => {
+  const playground = await Playground.open(t);
+  await playground.first("#browse").click();
+  await playground.page.keyboard.type("theme\n");
+  await playground.waitForText("#title", "User preferences on Workers KV");
+  await playground.waitForRun();
+  assert.match(await playground.tile("Failed flows"), /^Failed flows 4\d%/);
+
+  await playground.choose("Cache TTL", "30");
+
+  // This preset isn't sampled, so the page asks before it starts the long run.
+  await playground.control("Or a preset").selectOption("Durable Objects");
+  await playground.first("#run").click();
+  await playground.first("html:is([data-state=provisional], [data-state=finished])").waitFor();
+  assert.match(await playground.tile("Failed flows"), /(never|none seen) was [12]\d% · better/);
+  assert.equal(await playground.control("Cache TTL").count(), 0);
+  playground.assertQuiet();
+});
+
+test("Workers KV offers only a TTL of 30 s or more, for both tiers", async (t) => {
+  const playground = await build(t, { "Or a preset": "Workers KV", "Cache TTL": "10" });
+  assertIncludes(await playground.text("#rejection"), "the minimum is 30s");
+  for (const label of ["Purge on write", "Machines per replica"])
+    assert.equal(await playground.control(label).count(), 0);
+
+  await playground.choose("Cache TTL", "30");
+  assert.match(
+    await playground.text(".request-path"),
+    /Edge caches TTL 30 s.*Upper caches TTL 30 s/,
+  );
+  assertIncludes(await playground.tile("Stale reads"), "better");
+});
+
+test("key skew is visible, and can be removed", async (t) => {
+  const playground = await build(t, {
+    Keys: "50000",
+    Writes: "3",
+    "Or a preset": "Workers KV",
+    Reads: "5000",
+  });
+  assert.equal(await playground.control("Key skew (Zipf)").inputValue(), "0.99");
+  assertIncludes(await playground.text(".setup"), "50,000 keys (Zipf 0.99)");
+
+  await playground.choose("Key skew (Zipf)", "");
+  assert.match(await playground.tile("Stale reads"), /^Stale reads 0\.[01]\d*% was 2\d% · better/);
+});
+
+test("a damaged link says so", async (t) => {
+  const playground = await build(t, { Replication: "Quorum" });
+  assert.equal(await playground.sees("#bad-link"), false);
+
+  await playground.load(playground.page.url().slice(0, -20));
+  assertIncludes(await playground.text("#bad-link"), "damaged");
+
+  await playground.choose("Replication", "Quorum");
+  assert.equal(await playground.sees("#bad-link"), false);
+});
