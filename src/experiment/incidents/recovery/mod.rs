@@ -225,9 +225,9 @@ fn finish_interrupted_recoveries(
 fn end_state(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
     let half = episode.calm_until.since(episode.active.end).half();
     let tiers = case
-        .namespaces
-        .iter()
-        .flat_map(|namespace| Tier::ALL.map(|tier| namespace.tier(tier)));
+        .namespace_indices()
+        .filter(|&index| !is_bystander(case, index))
+        .flat_map(|index| Tier::ALL.map(|tier| case.namespaces[index].tier(tier)));
     let ttl = tiers
         .flatten()
         .map(|tier| tier.lifetimes().mean_fresh)
@@ -303,22 +303,25 @@ fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
 /// Returns true if no incident can reach a namespace, directly or through something that it shares.
 fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
+    if case.faults.is_empty() || case.faults_affecting(index).next().is_some() {
+        return false;
+    }
+
     let has_only_faults = case
         .incidents()
         .iter()
         .all(|incident| matches!(incident.kind, IncidentKind::Fault(_)));
     let may_share_resources = case.stations.iter().any(|station| station.serves(index))
         || !namespace.limited_tiers.is_empty()
-        || !case.bandwidths.is_empty();
+        || case
+            .locations_used_by(index)
+            .any(|at| case.bandwidth(at).is_some());
     let follows_others = namespace.change_stream.is_some()
         || case
             .clients(index)
             .any(|clients| clients.step.is_some() || clients.fills_misses_of.is_some());
 
-    has_only_faults
-        && case.faults_affecting(index).next().is_none()
-        && !may_share_resources
-        && !follows_others
+    has_only_faults && !may_share_resources && !follows_others
 }
 
 /// Returns the signals of a namespace, starting with its errors.

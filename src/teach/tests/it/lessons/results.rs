@@ -12,13 +12,19 @@ use super::{lesson, run};
 #[track_caller]
 fn own_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a Row {
     let result = &lesson.result;
-    // Rates aren't averaged across an incident, so lesson 12 has no overall row.
+    // Lesson 12 asks only about the time of its partition.
     let partition = Scope::for_namespace("bookings").in_phase(Phase::for_all(Stage::During));
     let is_own = |row: &&Row| {
-        (row.is_overall() || *row.scope() == partition) && result.measures(row.measure())
+        let is_in_scope = if lesson.name == "12-majority" {
+            *row.scope() == partition
+        } else {
+            row.is_overall()
+        };
+        is_in_scope && result.measures(row.measure())
     };
 
-    let row = results.summary().rows().find(is_own);
+    let summary = results.summary();
+    let row = summary.rows().chain(summary.reported_rows()).find(is_own);
     row.unwrap_or_else(|| panic!("{}: no row {:?}", lesson.name, result.row))
 }
 
