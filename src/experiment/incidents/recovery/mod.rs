@@ -12,6 +12,8 @@ use std::ops::Range;
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
+use edgelag_model::faults::FaultEffect;
+use edgelag_model::replication::ExchangeKind;
 use edgelag_sim::counters::HealthBin;
 use edgelag_stats::{Baseline, Counts, Estimate, jackknife_margin};
 
@@ -303,7 +305,7 @@ fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
 /// Returns true if no incident can reach a namespace, directly or through something that it shares.
 fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
-    if case.faults.is_empty() || case.faults_affecting(index).next().is_some() {
+    if case.faults.is_empty() || is_hit_by_fault(case, index) {
         return false;
     }
 
@@ -322,6 +324,30 @@ fn is_bystander(case: &Case, index: NamespaceIx) -> bool {
             .any(|clients| clients.step.is_some() || clients.fills_misses_of.is_some());
 
     has_only_faults && !may_share_resources && !follows_others
+}
+
+fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let placement = &namespace.placement;
+
+    // A quorum's coordinator can be in a location without clients or replicas.
+    let routes = namespace
+        .policy
+        .possible_routes(ExchangeKind::Write, placement.at[0], placement);
+    let coordinators = routes.iter().map(|possible| possible.route.coordinator());
+    let used: Vec<_> = case.locations_used_by(index).chain(coordinators).collect();
+
+    case.faults_affecting(index)
+        .any(|(_, fault)| match &fault.effect {
+            FaultEffect::Site { at, .. } | FaultEffect::Slow { at, .. } => {
+                at.iter().any(|location| used.contains(location))
+            }
+
+            FaultEffect::Link { ends, .. } => {
+                used.iter().any(|&at| ends.from[at]) && used.iter().any(|&at| ends.to[at])
+            }
+            _ => true,
+        })
 }
 
 /// Returns the signals of a namespace, starting with its errors.
