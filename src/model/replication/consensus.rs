@@ -70,7 +70,9 @@ pub struct ConsensusSpec {
     #[serde(default)]
     pub(crate) commit_notice: Duration,
     /// Minimum time from a write's arrival at the leader to its commit, as in Spanner and
-    /// CockroachDB's GLOBAL tables; default 0s. Replication runs during the wait.
+    /// CockroachDB's GLOBAL tables; default 0s. Replication runs during the wait. With
+    /// `uncommitted_reads`, a read also waits for a write to its key that is older than
+    /// `bounds.age`.
     #[serde(default)]
     pub(crate) commit_wait: Duration,
     /// Replication lag: delay before a follower receives a write or the notice of its commit, in
@@ -382,6 +384,27 @@ impl Consensus {
         self.spec.uncommitted_reads && max_lag.is_some_and(|lag| lag <= self.spec.commit_wait)
     }
 
+    /// Returns how long a read must still wait for a concurrent write to its key.
+    ///
+    /// A write's timestamp is the end of its commit wait. A read can ignore writes that are younger
+    /// than `bounds.age`, but an older one may already have committed by another node's clock, so
+    /// the read waits for its timestamp to pass. CockroachDB calls this the uncertainty interval.
+    fn uncertainty_wait(&self, read: &Exchange, context: &PolicyContext) -> Option<Duration> {
+        if !self.commit_wait_covers_lag() {
+            return None;
+        }
+
+        let log = context.log();
+        let target = log.as_of(read.begun.earlier_by(self.spec.bounds?.age?));
+        if !log.has_reached(read.serving_replica(), target) {
+            return None;
+        }
+
+        let version = log.version_at(read.key, target.position);
+        let timestamp = log.time_of(read.key, version)? + self.spec.commit_wait;
+        (timestamp > context.now).then(|| timestamp.since(context.now))
+    }
+
     /// The current leader, which an election may have changed.
     fn leader(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.roles.initial_leader)
@@ -550,7 +573,10 @@ impl Consensus {
         match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::Local | ConsensusRead::Secondary => {
                 let bounds = self.spec.bounds.expect("reads without bounds are local");
-                bounds.answer_read(replica, leader, read, context);
+                match self.uncertainty_wait(read, context) {
+                    Some(wait) => context.start_timer(Timer::WaitOver, wait),
+                    None => bounds.answer_read(replica, leader, read, context),
+                }
             }
             ConsensusRead::ReadIndex | ConsensusRead::Log => {
                 let delivery = self.spec.reads.confirmation_delivery();
@@ -612,6 +638,11 @@ impl Consensus {
         // check of the leadership below.
         if let Message::ReadIndexReply(position) = message {
             context.await_log(exchange.serving_replica(), position.into());
+            return;
+        }
+
+        if exchange.kind == ExchangeKind::Read && message == Message::Timer(Timer::WaitOver) {
+            self.read(exchange, context);
             return;
         }
 

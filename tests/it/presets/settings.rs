@@ -286,3 +286,17 @@ fn cosmos_session_writes_stay_in_their_region() {
         );
     }
 }
+
+/// With Poisson writes at rate w per key, a read waits longer than x with probability
+/// 1 - exp(-w (500 ms - x)). At w = 0.1/s, the 99th percentile is 400 ms.
+#[test]
+fn global_table_reads_wait_out_clock_uncertainty() {
+    let scenario = "
+        namespace.kv = { keys = 100, system = 'cockroachdb-global' }
+        client.app = { at = 'gcp:europe-west1', reads = '200/s', writes = '10/s' }";
+    assert_passes(
+        scenario,
+        "",
+        &["read.p50 < 2ms", "read.p99 > 385ms", "read.p99 < 415ms"],
+    );
+}
