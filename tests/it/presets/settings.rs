@@ -300,3 +300,19 @@ fn global_table_reads_wait_out_clock_uncertainty() {
         &["read.p50 < 2ms", "read.p99 > 385ms", "read.p99 < 415ms"],
     );
 }
+
+/// An item lives in one partition, which accepts 1,000 writes per second.
+#[test]
+fn dynamodb_throttles_hot_items() {
+    for preset in ["dynamodb", "dynamodb-mrec", "dynamodb-mrsc"] {
+        let scenario = format!(
+            "namespace.kv = {{ keys = 1, system = '{preset}' }}\n\
+             client.app = {{ at = 'us-east-1', writes = '2000/s' }}"
+        );
+        assert_passes(
+            &scenario,
+            "--duration 30s",
+            &["error_rate > 47%", "error_rate < 52%"],
+        );
+    }
+}
