@@ -25,6 +25,8 @@ pub struct SingleCase {
     /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
     variant: Option<String>,
     unmodified_systems: BTreeSet<String>,
+    /// The namespaces whose `concurrency` is a preset's assumption, which the merged text can't say.
+    assumed_capacities: Vec<String>,
 }
 
 impl Scenario {
@@ -41,6 +43,7 @@ impl Scenario {
             text: variant.merged_toml.clone(),
             settings: Vec::new(),
             unmodified_systems: self.inputs[index].unmodified_systems.clone(),
+            assumed_capacities: assumed_capacities(&self.cases[index]),
             variant: variant.is_in_table.then(|| variant.name.clone()),
         }
     }
@@ -51,8 +54,17 @@ impl Scenario {
             settings: self.inputs[index].settings.clone(),
             variant: None,
             unmodified_systems: self.inputs[index].unmodified_systems.clone(),
+            assumed_capacities: assumed_capacities(&self.cases[index]),
         }
     }
+}
+
+fn assumed_capacities(case: &Case) -> Vec<String> {
+    case.namespaces
+        .iter()
+        .filter(|namespace| namespace.has_assumed_capacity)
+        .map(|namespace| namespace.name.clone())
+        .collect()
 }
 
 impl SingleCase {
@@ -65,7 +77,23 @@ impl SingleCase {
         let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
 
         let mut scenario = load("scenario", self.text.as_bytes(), &settings, files)?;
-        Ok(scenario.cases.remove(0))
+        let mut case = scenario.cases.remove(0);
+        self.restore_assumptions(&mut case, assignments);
+        Ok(case)
+    }
+
+    /// Marks capacities as assumed again, unless one of the `assignments` has replaced them.
+    fn restore_assumptions(&self, case: &mut Case, assignments: &[String]) {
+        for namespace in &mut case.namespaces {
+            let is_replaced = ["system", "concurrency"].iter().any(|key| {
+                let prefix = format!("namespace.{}.{key}=", quoted(&namespace.name));
+                assignments
+                    .iter()
+                    .any(|assignment| assignment.starts_with(&prefix))
+            });
+            namespace.has_assumed_capacity |=
+                !is_replaced && self.assumed_capacities.contains(&namespace.name);
+        }
     }
 
     /// Loads a comparison of the case with itself. Each variant has a name and further assignments;
@@ -81,8 +109,9 @@ impl SingleCase {
     ) -> Result<Scenario, LoadError> {
         let source = SourceText::new("scenario", self.text.as_bytes(), files);
 
+        let variants = Vec::from_iter(variants);
         let mut drafts = Vec::new();
-        for (name, assignments) in variants {
+        for (name, assignments) in &variants {
             // The text has its systems merged in, so even an unmodified one must be cleared first.
             let assignments: Vec<String> = assignments
                 .iter()
@@ -92,7 +121,12 @@ impl SingleCase {
             let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
             drafts.extend(Layers::read(&source, &settings)?.drafts(name, files)?);
         }
-        resolve_drafts(&drafts, &[], policies)
+
+        let mut scenario = resolve_drafts(&drafts, &[], policies)?;
+        for (case, (_, assignments)) in scenario.cases.iter_mut().zip(&variants) {
+            self.restore_assumptions(case, assignments);
+        }
+        Ok(scenario)
     }
 
     /// Returns the assignments that move a namespace to another system, without carrying over any

@@ -306,12 +306,11 @@ fn every_starter_scenario_has_a_dozen_lines_and_loads_again_from_its_merged_text
         let text = starter_scenario(preset);
         assert_eq!(text.lines().count(), 12);
 
-        let mut scenario = lab::load(&text);
-        let again = lab::load(&scenario.merged_toml);
-        // The merged text states `concurrency` itself, so it's no longer a preset's assumption.
-        scenario.cases[0].namespaces[0].has_assumed_capacity = false;
+        let scenario = lab::load(&text);
+        let no_files = |_: &str| Err("no files".to_owned());
+        let again = scenario.single_case(0).load_with(&[], &no_files).unwrap();
         assert!(
-            described(&again.cases[0]) == described(&scenario.cases[0]),
+            described(&again) == described(&scenario.cases[0]),
             "{}",
             preset.name
         );
