@@ -126,7 +126,7 @@ fn staleness(run: &DecidedRun, sheet: &Sheet) -> Option<String> {
         let own_cause = run
             .cause(0, &series.selection)
             .filter(|&own| Some(own) != cause);
-        line.extend(own_cause.map(|cause| format!(" due to {cause}")));
+        line.extend(own_cause.map(|cause| format!(" ({cause})")));
     }
     Some(line)
 }

@@ -14,8 +14,8 @@ pub(super) fn omits_time(case: &Case) -> bool {
         .any(|period| period.weight > 1)
 }
 
-/// What each trial of these cases simulates, such as `210,000 keys over 9 min of each trial
-/// stand for all traffic`; `None` if no case is sampled.
+/// Describes the sample, such as `210,000 keys sampled over 9 min of each trial`. Returns `None` if
+/// no case is sampled.
 pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     let mut keys = Vec::new();
     let mut seconds = Vec::new();
@@ -33,23 +33,18 @@ pub fn sample_in_words(cases: &[&Case]) -> Option<String> {
     let most = number(*most);
     let shortest = rough_time(*shortest);
     let longest = rough_time(*longest);
-    let some_keys = format!("{} keys", range(&fewest, &most));
-    let some_time = format!("over {} of each trial", range(&shortest, &longest));
+    let some_keys = format!("{} keys sampled", range(&fewest, &most));
+    let some_time = format!("{} of each trial", range(&shortest, &longest));
 
     let omits_time = cases.iter().any(|case| omits_time(case));
-    let part = match (omits_keys, omits_time) {
-        (true, true) => format!("{some_keys} {some_time}"),
+    let mut text = match (omits_keys, omits_time) {
+        (true, true) => format!("{some_keys} over {some_time}"),
         (true, false) => some_keys,
-        (false, true) => format!("all keys {some_time}"),
-        (false, false) => "all keys, with fewer reads of the popular ones,".to_owned(),
+        (false, true) => format!("{some_time} sampled"),
+        (false, false) => "reads of hot keys sampled".to_owned(),
     };
-
-    let mut text = format!("{part} stand for all traffic");
     if keys.len() < cases.len() {
         text += &format!(" in {} of {} cases", keys.len(), cases.len());
-    }
-    if (omits_keys && fewest != most) || (omits_time && shortest != longest) {
-        text = format!("depending on the case, {text}");
     }
     Some(text)
 }

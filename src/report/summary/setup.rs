@@ -784,6 +784,6 @@ fn trials(run: &DecidedRun) -> Vec<String> {
     let length = range(&exact_time(shortest), &exact_time(longest));
 
     let mut phrases = vec![format!("{count} of {length}")];
-    phrases.extend(sample_in_words(&cases).map(|text| format!("sampled: {text}")));
+    phrases.extend(sample_in_words(&cases));
     phrases
 }

@@ -39,7 +39,7 @@ fn assert_same_bytes(text: &str) {
     // With more threads than trials, they share the keys of each trial.
     for threads in [1, 16] {
         let ran = folder.edgelag(&format!("run s.toml --threads {threads}"));
-        assert!(ran.run().exits(0).stdout().contains("sampled: "));
+        assert!(ran.run().exits(0).stdout().contains(" sampled"));
         assert!(folder.results("results/s") == expected, "{threads} threads");
     }
 

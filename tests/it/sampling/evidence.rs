@@ -75,11 +75,8 @@ fn all_formats_say_what_was_sampled() {
         .exits(0);
     let document = ran.json();
     let sample = document["sample"].as_str().unwrap();
-    assert!(sample.contains(" keys over "), "{sample}");
-    assert!(
-        sample.ends_with(" s of each trial stand for all traffic"),
-        "{sample}"
-    );
+    assert!(sample.contains(" keys sampled over "), "{sample}");
+    assert!(sample.contains(" s of each trial"), "{sample}");
 
     let summary = stored_summary(&folder);
     assert!(summary.to_markdown(&[]).contains(sample));
@@ -93,7 +90,7 @@ fn all_formats_say_what_was_sampled() {
 fn a_range_of_samples_is_said_to_be_over_the_cases() {
     let summary = summary_of(CACHED, "--vary ttl=1s,20s --trials 2", 0);
     let line = setup(&summary, "Run");
-    assert!(line.contains("depending on the case, "), "{line}");
+    assert!(line.contains('–') && line.contains(" sampled"), "{line}");
 }
 
 /// With clocks, nothing bounds the staleness that a sample misses. With an exponential lag, one of
@@ -176,7 +173,7 @@ fn why_explains_a_typical_read_and_counts_none() {
         .exits(0);
     let text = ran.stdout();
     assert!(text.contains("A typical stale read: "), "{text}");
-    assert!(text.contains("stand for all traffic"), "{text}");
+    assert!(text.contains(" sampled"), "{text}");
 
     let refused = folder
         .edgelag("why s.toml -o out --key 987654")
