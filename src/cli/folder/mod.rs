@@ -31,8 +31,6 @@ pub(crate) use fault_injection::{
     tests::{DiskFailure, FaultInjector},
 };
 pub(crate) use manifest::{MANIFEST, ManifestError, ManifestFile, not_results_folder};
-pub(crate) use permission::{ForeignFiles, Origin, check_replaceable};
-pub(crate) use results::{
-    EARLIER_JOURNAL, JOURNAL, ResultsFolder, SWAPPED_JOURNAL, UNFINISHED_JOURNAL, default_folder,
-};
+pub(crate) use permission::ForeignFiles;
+pub(crate) use results::{JOURNAL, ResultsFolder, UNFINISHED_JOURNAL, default_folder};
 pub use single_file::OutputFile;

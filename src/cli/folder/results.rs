@@ -27,18 +27,8 @@ const MAX_LOCK_BYTES: u64 = 1 << 20;
 pub(crate) const JOURNAL: &str = "trials.edgelag";
 /// The temporary name of that file, until its header is written.
 pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
-/// The name of that file after a run of another scenario has set it aside.
-pub(crate) const EARLIER_JOURNAL: &str = "trials.earlier.edgelag";
-/// The name of the earlier file while it changes places with the current one. Unlike a temporary
-/// file, it is complete, and must survive a crash.
-pub(crate) const SWAPPED_JOURNAL: &str = "trials.swapped.edgelag";
 /// Files that an interrupted run may have left.
-const JOURNAL_FILES: [&str; 4] = [
-    JOURNAL,
-    UNFINISHED_JOURNAL,
-    EARLIER_JOURNAL,
-    SWAPPED_JOURNAL,
-];
+const JOURNAL_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
 
 /// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
 /// from a file such as `...toml`, and must not lead out of `results`.

@@ -213,8 +213,7 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
 
 /// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
 fn journal_in(folder: &Directory, argument: &Path) -> Result<Option<Journal>, CliError> {
-    let opened =
-        Journal::open_to_read(folder, JOURNAL).map_err(CliError::on_path("reading", argument))?;
+    let opened = Journal::open_to_read(folder).map_err(CliError::on_path("reading", argument))?;
     match opened {
         OpenedJournal::Trials(journal) => Ok(Some(*journal)),
         OpenedJournal::Invalid => Err(invalid_journal(folder, "and run this shard again")),

@@ -58,7 +58,7 @@ fn shards_of_every_kind_of_run_give_its_results() {
 }
 
 #[test]
-fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
+fn saved_trials_are_only_discarded_with_force() {
     let folder = Folder::with_small();
     let long =
         || folder.edgelag("run small.toml -o out --trials 4000 --duration 1000s --threads 1");
@@ -67,55 +67,18 @@ fn another_scenario_sets_saved_trials_aside_until_they_are_resumed() {
     let short = folder
         .edgelag("run small.toml -o out")
         .run()
-        .exits(0)
+        .exits(2)
         .stderr();
-    assert!(short.contains("an interrupted run left"), "{short}");
+    assert!(short.contains("--force"), "{short}");
     assert!(short.contains("--duration 1000s"), "{short}");
 
     let resumed = interrupted(long, "-INT", RESUME).exits(130).stderr();
     assert!(resumed.contains("resuming: "), "{resumed}");
-}
 
-/// Starts a long run, interrupts it, and returns its messages.
-fn interrupt_run(folder: &Folder, seed: u32) -> String {
-    let run =
-        format!("run small.toml -o out --trials 4000 --duration 1000s --threads 1 --seed {seed}");
-    interrupted(|| folder.edgelag(&run), "-INT", RESUME)
-        .exits(130)
-        .stderr()
-}
-
-/// Resuming a run that was set aside takes three renames if another run has left trials, too. The
-/// folder is put into the state after each of them, and both runs must find their trials.
-#[test]
-#[ignore = "slow"]
-fn a_crash_while_saved_trials_change_places_loses_none() {
-    const CURRENT: &str = "out/trials.edgelag";
-    const EARLIER: &str = "out/trials.earlier.edgelag";
-    const SWAPPED: &str = "out/trials.swapped.edgelag";
-    const RENAMES: [(&str, &str); 3] = [(EARLIER, SWAPPED), (CURRENT, EARLIER), (SWAPPED, CURRENT)];
-
-    let folder = Folder::with_small();
-    interrupt_run(&folder, 1);
-    interrupt_run(&folder, 2);
-
-    for steps in 1..=RENAMES.len() {
-        for (from, to) in &RENAMES[..steps] {
-            std::fs::rename(folder.at(from), folder.at(to)).unwrap();
-        }
-
-        for seed in [1, 2] {
-            let message = interrupt_run(&folder, seed);
-            assert!(
-                message.contains("resuming: "),
-                "after {steps} renames: {message}"
-            );
-        }
-        assert_eq!(
-            folder.names("out"),
-            ["trials.earlier.edgelag", "trials.edgelag"]
-        );
-    }
+    folder
+        .edgelag("run small.toml -o out --force")
+        .run()
+        .exits(0);
 }
 
 /// The results of 1,000 cases take many seconds. The signal arrives when the last trial is saved.

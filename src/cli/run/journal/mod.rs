@@ -79,8 +79,8 @@ impl Journal {
         Journal::from_file(folder, folder.file_in_place(JOURNAL, IfMissing::Fail))
     }
 
-    pub(super) fn open_to_read(folder: &Directory, name: &str) -> io::Result<OpenedJournal> {
-        Journal::from_file(folder, folder.file(name))
+    pub(super) fn open_to_read(folder: &Directory) -> io::Result<OpenedJournal> {
+        Journal::from_file(folder, folder.file(JOURNAL))
     }
 
     fn from_file(folder: &Directory, opened: io::Result<PlainFile>) -> io::Result<OpenedJournal> {
