@@ -2,7 +2,6 @@
 
 mod colors;
 mod cycles;
-mod style;
 
 use std::fs;
 
