@@ -2,6 +2,7 @@
 //! distributions.
 
 pub mod array;
+pub mod csv_line;
 pub mod defaults;
 pub mod dist;
 mod failure;

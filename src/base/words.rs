@@ -1,10 +1,12 @@
 //! Small pieces of text that messages, tables and generated scenarios share.
 
+use std::fmt::Display;
+
 use toml_writer::{ToTomlKey, TomlKeyBuilder};
 
 /// A count with its noun: `1 trial`, `2 trials`.
-pub fn pluralize(count: usize, noun: &str) -> String {
-    let plural = if count == 1 { "" } else { "s" };
+pub fn pluralize(count: impl Display, noun: &str) -> String {
+    let plural = if count.to_string() == "1" { "" } else { "s" };
     format!("{count} {noun}{plural}")
 }
 

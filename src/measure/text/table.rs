@@ -1,39 +1,12 @@
 //! Tables whose first line names their columns.
 
-use std::io::{Cursor, SeekFrom};
-
-use csv::{Position, StringRecord, Trim};
+use csv::StringRecord;
 use serde::Deserialize;
 
+use edgelag_base::csv_line::{FieldSplitter, detect_delimiter};
 use edgelag_base::words::pluralize;
 
 use super::{LineCount, Skip, read_lines};
-
-/// Splits single lines into fields. A reader of the whole text would let one stray quote swallow
-/// all lines up to the next.
-struct Splitter<'t> {
-    reader: csv::Reader<Cursor<&'t [u8]>>,
-}
-
-impl<'t> Splitter<'t> {
-    fn new(delimiter: u8) -> Splitter<'t> {
-        let reader = csv::ReaderBuilder::new()
-            .has_headers(false)
-            .flexible(true)
-            .trim(Trim::All)
-            .delimiter(delimiter)
-            .from_reader(Cursor::default());
-        Splitter { reader }
-    }
-
-    fn split(&mut self, line: &'t str, fields: &mut StringRecord) -> csv::Result<()> {
-        // Building a reader takes much longer than reading a line.
-        *self.reader.get_mut() = Cursor::new(line.as_bytes());
-        self.reader.seek_raw(SeekFrom::Start(0), Position::new())?;
-        self.reader.read_record(fields)?;
-        Ok(())
-    }
-}
 
 /// A table with at least two columns, separated by tabs, semicolons, bars or commas.
 pub(crate) struct Table<'t> {
@@ -50,13 +23,9 @@ impl<'t> Table<'t> {
         let header = text
             .lines()
             .find(|line| !line.trim().is_empty() && !is_comment(line))?;
-        let delimiter = [b'\t', b';', b'|']
-            .into_iter()
-            .find(|byte| header.as_bytes().contains(byte))
-            .unwrap_or(b',');
+        let delimiter = detect_delimiter(header.as_bytes());
 
-        let mut names = StringRecord::new();
-        Splitter::new(delimiter).split(header, &mut names).ok()?;
+        let names = split(&mut FieldSplitter::new(delimiter), header).ok()?;
         if names.len() < 2 {
             return None;
         }
@@ -87,8 +56,7 @@ impl<'t> Table<'t> {
 
     /// Gives each row to `read_row`. The header may repeat, as in files that were joined.
     pub(crate) fn read_rows(&self, mut read_row: impl FnMut(Row) -> Result<(), Skip>) -> LineCount {
-        let mut splitter = Splitter::new(self.delimiter);
-        let mut fields = StringRecord::new();
+        let mut splitter = FieldSplitter::new(self.delimiter);
 
         read_lines(self.text, |line| {
             if line == self.header {
@@ -98,12 +66,20 @@ impl<'t> Table<'t> {
                 return Err(Skip::Unneeded("comments"));
             }
 
-            splitter
-                .split(line, &mut fields)
-                .map_err(Skip::unreadable)?;
+            let fields = split(&mut splitter, line)?;
             read_row(Row::new(&self.columns, &fields)?)
         })
     }
+}
+
+/// Splits a line into trimmed fields.
+fn split(splitter: &mut FieldSplitter, line: &str) -> Result<StringRecord, Skip> {
+    let fields = splitter
+        .split(line.as_bytes())
+        .map_err(|error| Skip::unreadable(error.message))?;
+    let mut fields = StringRecord::from_byte_record_lossy(fields.clone());
+    fields.trim();
+    Ok(fields)
 }
 
 /// Spreadsheets begin a file with `sep=;` to name its separator.

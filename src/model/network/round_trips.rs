@@ -5,6 +5,7 @@ use std::collections::btree_map::Entry;
 
 use csv::StringRecord;
 
+use edgelag_base::csv_line::detect_delimiter;
 use edgelag_base::dist::{Dist, PercentileKey, Percentiles, Quantile};
 use edgelag_base::{Duration, Quantity, parse_measured_nanos};
 
@@ -138,7 +139,8 @@ impl MeasuredPair {
 ///
 /// A column is missing, a row is invalid, or no pair has a value.
 pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixError> {
-    let delimiter = detect_delimiter(bytes);
+    let header = bytes.split(|&byte| byte == b'\n').next();
+    let delimiter = detect_delimiter(header.unwrap_or_default());
     let mut reader = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
         .delimiter(delimiter)
@@ -165,21 +167,6 @@ pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixErr
         return Err(MatrixError::Empty);
     }
     Ok(table.pairs.list)
-}
-
-fn detect_delimiter(bytes: &[u8]) -> u8 {
-    let first_line = bytes
-        .split(|&byte| byte == b'\n')
-        .next()
-        .unwrap_or_default();
-
-    if first_line.contains(&b'\t') {
-        b'\t'
-    } else if first_line.contains(&b';') {
-        b';'
-    } else {
-        b','
-    }
 }
 
 fn line_of(position: Option<&csv::Position>) -> u64 {

@@ -3,11 +3,11 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
+use edgelag_base::words::pluralize;
 use edgelag_experiment::{CaseMetrics, CaseSummary, CaseTrials, summarize_overall};
 use edgelag_model::case::MetricKey;
 use edgelag_scenario::text::escape;
 
-use super::text::counted;
 use crate::text::numbers::{interval, value_text};
 
 /// The table of all finished trials, in at most `lines` lines.
@@ -61,7 +61,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
 
 /// The case and the number of finished trials.
 fn title(case: &CaseTrials) -> String {
-    let trials = counted(&case.trials.len().to_string(), "trial");
+    let trials = pluralize(case.trials.len(), "trial");
     match case.case.label.as_str() {
         "" => trials,
         label => format!("{} · {trials}", escape(label)),

@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use edgelag_base::LocationIx;
+use edgelag_base::words::pluralize;
 use edgelag_experiment::{CaseResults, Downtime, MetricValue, Outage, has_gap};
 use edgelag_model::case::{
     Case, Coverage, IncidentKind, MetricKey, MetricName, MetricSelector, OpLabel, Period,
@@ -12,7 +13,7 @@ use edgelag_model::workload::OpKind;
 
 use super::labels::short;
 use super::sheet::{Role, Series};
-use super::text::{counted, list};
+use super::text::list;
 use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
@@ -389,7 +390,7 @@ impl Clause {
             _ if self.downtime.is_at_least && !self.can_recover => ", and don't recover".to_owned(),
             _ if self.failures < 1.0 || self.downtime.is_at_least => String::new(),
             count if is_total => format!(", and {count} fail"),
-            count => format!(", causing {}", counted(&count, "error")),
+            count => format!(", causing {}", pluralize(count, "error")),
         };
         format!("{what} for {time}{circumstances}{ending}")
     }

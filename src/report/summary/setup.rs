@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use edgelag_base::words::pluralize;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_experiment::{Candidate, Scale};
 use edgelag_model::cache::{Tier, TierSpec};
@@ -25,7 +26,7 @@ use edgelag_scenario::text::escape;
 use super::DecidedRun;
 use super::names::{arriving_clients, clients, policy_name, regular_rate};
 use super::sample::sample_in_words;
-use super::text::{counted, list, list_with};
+use super::text::{list, list_with};
 use crate::text::names::city;
 use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
 
@@ -371,12 +372,12 @@ pub(super) fn rate(per_second: f64, noun: &str) -> String {
         return format!("no {noun}s");
     }
     let scale = Scale::for_value(Unit::PerSecond, per_second);
-    counted(&number(per_second / scale.size), noun) + scale.suffix
+    pluralize(number(per_second / scale.size), noun) + scale.suffix
 }
 
 /// Describes the number of keys and the skew of their reads.
 fn keys(case: &Case) -> String {
-    let count = counted(&with_separators(case.declared_keys() as f64), "key");
+    let count = pluralize(with_separators(case.declared_keys() as f64), "key");
     if case.declared_keys() == 1 {
         return count;
     }
@@ -776,7 +777,7 @@ fn trials(run: &DecidedRun) -> Vec<String> {
         .iter()
         .map(|it| it.assessment.trials);
     let (fewest, most) = counts.minmax().into_option().unwrap_or_default();
-    let count = counted(&range(&fewest.to_string(), &most.to_string()), "trial");
+    let count = pluralize(range(&fewest.to_string(), &most.to_string()), "trial");
 
     let cases = run.cases();
     let durations = cases.iter().map(|case| case.duration.as_secs_f64());

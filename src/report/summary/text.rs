@@ -11,12 +11,6 @@ pub(super) const WIDTH: usize = 100;
 /// Words that never begin a line if a number stands before them.
 const UNITS: [&str; 8] = ["ms", "s", "min", "h", "days", "kB", "MB", "GB"];
 
-/// A formatted number with its noun: `1 key`, `1,000 keys`.
-pub(super) fn counted(number: &str, noun: &str) -> String {
-    let plural = if number == "1" { "" } else { "s" };
-    format!("{number} {noun}{plural}")
-}
-
 /// `a`, `a and b`, or `a, b, and c`.
 pub(super) fn list(items: &[String]) -> String {
     list_with(items, "and")

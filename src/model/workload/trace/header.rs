@@ -1,8 +1,8 @@
 //! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
 
 use edgelag_base::Problem;
+use edgelag_base::csv_line::FieldSplitter;
 
-use super::lines::FieldSplitter;
 use super::reader::{TraceReader, operation_kind};
 use super::spec::ColumnRef;
 
@@ -262,7 +262,7 @@ impl FirstLine<'_> {
 
 /// The fields of the first line, as trimmed text.
 fn split_fields(line: &[u8]) -> Result<Vec<String>, Problem> {
-    let mut splitter = FieldSplitter::new();
+    let mut splitter = FieldSplitter::new(b',');
     let record = splitter
         .split(line)
         .map_err(|problem| Problem::new(format!("in its first line, {}", problem.message)))?;

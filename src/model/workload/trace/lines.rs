@@ -1,12 +1,6 @@
-//! Reads a CSV file line by line, and splits the lines into fields.
-//!
-//! In CSV, a quoted field can span lines. In a trace it cannot: one stray quote would swallow all
-//! following rows, unnoticed and without a limit. So the CSV reader receives one line at a time.
+//! Reads a trace line by line, with a limit on the line length.
 
-use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
-
-use csv::{ByteRecord, Terminator};
 
 use edgelag_base::Problem;
 use edgelag_base::limits::TRACE_LINE_BYTES;
@@ -104,79 +98,6 @@ impl LineReader {
     }
 }
 
-/// Splits lines into fields. It keeps its CSV reader, because building one takes as long as reading
-/// many lines.
-pub(super) struct FieldSplitter {
-    csv: csv::Reader<VecDeque<u8>>,
-    record: ByteRecord,
-}
-
-impl FieldSplitter {
-    pub(super) fn new() -> FieldSplitter {
-        FieldSplitter {
-            csv: new_csv_reader(),
-            record: ByteRecord::new(),
-        }
-    }
-
-    /// The fields of a line, without their quotes. The caller trims the fields that it needs:
-    /// the CSV reader would allocate a new record for that.
-    ///
-    /// # Errors
-    /// A quoted field is not closed.
-    pub(super) fn split(&mut self, line: &[u8]) -> Result<&ByteRecord, Problem> {
-        let input = self.csv.get_mut();
-        input.extend(line);
-        input.push_back(b'\n');
-        let has_record = self
-            .csv
-            .read_byte_record(&mut self.record)
-            .expect("a flexible reader of bytes in memory cannot fail");
-
-        // Only an open quote turns the line break into a part of the last field.
-        let last_field = self.record.iter().next_back().unwrap_or_default();
-        let unclosed_field = last_field.strip_suffix(b"\n");
-
-        // In these cases the CSV reader has read to the end of its input. It then remains at "end
-        // of file" even if more input arrives, so it must be replaced.
-        if !has_record || unclosed_field.is_some() {
-            self.csv = new_csv_reader();
-        }
-
-        match unclosed_field {
-            Some(field) => Err(unclosed_quote(line, field)),
-            None => Ok(&self.record),
-        }
-    }
-}
-
-fn new_csv_reader() -> csv::Reader<VecDeque<u8>> {
-    csv::ReaderBuilder::new()
-        .has_headers(false)
-        // A wrong number of fields makes a bad row, with a message of our own.
-        .flexible(true)
-        .terminator(Terminator::Any(b'\n'))
-        .from_reader(VecDeque::new())
-}
-
-/// Describes a quote that is not closed. `content` is the text of the field, from that quote to the
-/// end of the line.
-fn unclosed_quote(line: &[u8], content: &[u8]) -> Problem {
-    // In the line, each quote of the content is written twice.
-    let written_length: usize = content
-        .iter()
-        .map(|&byte| if byte == b'"' { 2 } else { 1 })
-        .sum();
-    let through_opening_quote = &line[..line.len() - written_length];
-    let position = String::from_utf8_lossy(through_opening_quote)
-        .chars()
-        .count();
-
-    Problem::new(format!(
-        "the quote at character {position} is not closed on this line"
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -214,47 +135,5 @@ mod tests {
             let error = numbered_lines(format!("a\n{longest}x{end}")).unwrap_err();
             assert_eq!(error.to_string(), "line 2 exceeds the limit of 64 KiB");
         }
-    }
-
-    /// By hand: only a quote that begins a field opens one. An open one does not affect the next
-    /// line.
-    #[test]
-    fn quotes_end_with_their_line() {
-        let mut splitter = FieldSplitter::new();
-
-        for (line, fields) in [
-            (r#"1,"a",b"#, ["1", "a", "b"]),
-            (r#"1,"a, ""b""",c"#, ["1", r#"a, "b""#, "c"]),
-            (r#"1,5" pipe,c"#, ["1", r#"5" pipe"#, "c"]),
-            (r#"1,5"" pipe,c"#, ["1", r#"5"" pipe"#, "c"]),
-            (r#"1,"5" "pipe,c"#, ["1", r#"5 "pipe"#, "c"]),
-            (r#"1,"",c"#, ["1", "", "c"]),
-            ("1,a\rb,", ["1", "a\rb", ""]),
-        ] {
-            assert_eq!(splitter.split(line.as_bytes()).unwrap(), &fields[..]);
-        }
-
-        for (line, position) in [(r#"é,"a,b"#, 3), (r#"1,a,""#, 5), (r#"1,"a"",b"#, 3)] {
-            let problem = splitter.split(line.as_bytes()).unwrap_err();
-            assert_eq!(
-                problem.message,
-                format!("the quote at character {position} is not closed on this line")
-            );
-            assert_eq!(splitter.split(b"2,b").unwrap(), &["2", "b"][..]);
-        }
-    }
-
-    /// The line is longer than the buffer of the CSV reader.
-    #[test]
-    fn long_lines_are_split_as_a_whole() {
-        let mut splitter = FieldSplitter::new();
-        let key = "x".repeat(60_000);
-
-        let closed = format!("1,\"{key}\"");
-        assert_eq!(splitter.split(closed.as_bytes()).unwrap(), &["1", &key][..]);
-
-        let unclosed = format!("1,\"{key}");
-        assert!(splitter.split(unclosed.as_bytes()).is_err());
-        assert_eq!(splitter.split(b"2,b").unwrap(), &["2", "b"][..]);
     }
 }

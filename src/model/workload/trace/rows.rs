@@ -4,11 +4,12 @@ use std::io;
 
 use csv::ByteRecord;
 
+use edgelag_base::csv_line::FieldSplitter;
 use edgelag_base::{Bytes, Duration, LocationIx, Problem, SourceFile, Time};
 
 use super::header::ColumnLayout;
 use super::http_log::{HttpLog, LoggedRequest};
-use super::lines::{BadRow, FieldSplitter, LineReader};
+use super::lines::{BadRow, LineReader};
 use super::reader::{TraceReader, operation_kind, quote_field};
 use super::spec::ColumnsSpec;
 use super::time_unit::{TimeUnit, parse_digits};
@@ -63,7 +64,7 @@ impl TraceFormat {
         let spec = &reader.spec;
         let Some(log) = HttpLog::open(lines)? else {
             return Ok(TraceFormat::Csv {
-                splitter: Box::new(FieldSplitter::new()),
+                splitter: Box::new(FieldSplitter::new(b',')),
                 columns: ColumnLayout::new(lines.line(), reader)?,
                 is_line_pending: !spec.header,
             });

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
+use edgelag_base::words::pluralize;
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{MetricKey, MetricSelector, OpLabel, Period};
@@ -12,7 +13,6 @@ use crate::charts::values::Value;
 use crate::summary::names::clients;
 use crate::summary::setup::{cache_rules, policy_in_words, rate};
 use crate::summary::sheet::{Role, Sheet};
-use crate::summary::text::counted;
 use crate::summary::{Mark, Table, TableCell, TableColumn, TableRow};
 use crate::text::format::capitalized;
 use crate::text::numbers::{limit, percent};
@@ -169,7 +169,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
 
     let copies = namespace.policy.copies_per_key(&namespace.placement);
     let replicas = Stop {
-        name: counted(&copies.to_string(), "replica"),
+        name: pluralize(copies, "replica"),
         details: policy_in_words(case, namespace),
     };
     hops.push(hop(
@@ -186,7 +186,7 @@ fn request_path(source: &Source, index: NamespaceIx) -> Option<RequestPath> {
             "" => "Clients".to_owned(),
             name => format!("Clients of {name}"),
         },
-        details: counted(&locations.unique().count().to_string(), "location"),
+        details: pluralize(locations.unique().count(), "location"),
     };
     Some(RequestPath { clients, hops })
 }
