@@ -53,7 +53,7 @@ impl Queue {
 
     /// Schedules an event after an exponential time with this rate per second.
     fn schedule(&mut self, rate: f64, event: Event) {
-        let delay = Duration::from_nanos_f64(1e9 * standard_exponential(&mut self.rng) / rate);
+        let delay = Duration::from_secs_f64(standard_exponential(&mut self.rng) / rate);
         self.pending.schedule_after(delay, Priority(0), event);
     }
 

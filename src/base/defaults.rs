@@ -14,7 +14,7 @@ pub fn number<T: From<u8>, const N: u8>() -> T {
 
 /// `N` seconds, as in `default = "defaults::seconds::<60>"`.
 pub fn seconds<const N: u64>() -> Duration {
-    Duration::from_nanos(N * 1_000_000_000)
+    Duration::from_secs(N)
 }
 
 /// A share of 100%.

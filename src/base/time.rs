@@ -143,6 +143,22 @@ impl Duration {
         }
     }
 
+    /// Creates a duration from whole milliseconds, saturating at [`Duration::MAX`].
+    pub const fn from_millis(millis: u64) -> Duration {
+        Duration::from_nanos(millis.saturating_mul(1_000_000))
+    }
+
+    /// Creates a duration from whole seconds, saturating at [`Duration::MAX`].
+    pub const fn from_secs(seconds: u64) -> Duration {
+        Duration::from_millis(seconds.saturating_mul(1_000))
+    }
+
+    /// Creates a duration from seconds, rounding and saturating like [`Duration::from_nanos_f64`].
+    #[inline]
+    pub fn from_secs_f64(seconds: f64) -> Duration {
+        Duration::from_nanos_f64(seconds * 1e9)
+    }
+
     /// A span of milliseconds. Negative values and NaN become zero; large values become
     /// [`Duration::MAX`].
     pub fn from_millis_f64(millis: f64) -> Duration {
@@ -174,6 +190,13 @@ impl Duration {
     /// The length in seconds.
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
+    }
+
+    /// Multiplies by `factor`, rounding and saturating like [`Duration::from_nanos_f64`].
+    #[inline]
+    #[must_use]
+    pub fn mul_f64(self, factor: f64) -> Duration {
+        Duration::from_nanos_f64(self.0 as f64 * factor)
     }
 
     /// Half of the span, rounded down.

@@ -108,7 +108,7 @@ impl Fault {
 
     /// How long before any traffic a steady-state fault begins: 30 days. Elections, promotions and
     /// leases are over by then, and time without traffic costs nothing to simulate.
-    const HEAD_START: Duration = Duration::from_nanos(30 * 86_400 * 1_000_000_000);
+    const HEAD_START: Duration = Duration::from_secs(30 * 86_400);
 
     /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
     /// list of the case. `busy` lasts from the start of the first operation until the last one has
@@ -177,7 +177,7 @@ fn draw_periods(
     );
     loop {
         let gap_seconds = standard_exponential(&mut rng) / per_second;
-        let start = inactive_since + Duration::from_nanos_f64(gap_seconds * 1e9);
+        let start = inactive_since + Duration::from_secs_f64(gap_seconds);
 
         // Validation limits the occurrences in the measured time, but not those in a long cooldown.
         if start >= busy.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {

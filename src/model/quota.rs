@@ -254,7 +254,7 @@ mod tests {
     use super::*;
 
     fn at(millis: u64) -> Time {
-        Time::ZERO + Duration::from_nanos(millis * 1_000_000)
+        Time::ZERO + Duration::from_millis(millis)
     }
 
     fn quota(text: &str) -> Quota {

@@ -6,13 +6,13 @@ use edgelag_base::{Duration, Time};
 
 /// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
 /// each further loss.
-pub const RETRANSMISSION_TIMEOUT: Duration = Duration::from_nanos(200_000_000);
+pub const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 /// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
 const MAX_DOUBLINGS: u32 = 9;
 
 /// After this time without a response, replicas open a new connection. It is the default of Redis
 /// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
-const REPLACED_AFTER: Duration = Duration::from_nanos(60_000_000_000);
+const REPLACED_AFTER: Duration = Duration::from_secs(60);
 
 /// The time until a connection sends a message again that was lost `losses` times before.
 pub fn retransmission_timeout(losses: u32) -> Duration {

@@ -19,7 +19,7 @@ const MAX_PERIODS: usize = 16;
 /// The number of times at which daily traffic is examined.
 const TIMES_OF_DAY: u32 = 24;
 
-const DAY: Duration = Duration::from_nanos(24 * 3600 * 1_000_000_000);
+const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// A time at which the load may be higher than on average.
 pub(crate) struct Situation {

@@ -17,7 +17,7 @@ use crate::tuning::{
 };
 
 /// A century, which stands in for a case's duration until [`choose_duration`] has picked one.
-pub const UNLIMITED_DURATION: Duration = Duration::from_nanos(36_500 * 86_400 * 1_000_000_000);
+pub const UNLIMITED_DURATION: Duration = Duration::from_secs(36_500 * 86_400);
 
 const MINUTE: f64 = 60.0;
 const HOUR: f64 = 3_600.0;
@@ -237,5 +237,5 @@ fn round_up(seconds: f64) -> f64 {
 }
 
 fn from_seconds(seconds: f64) -> Duration {
-    Duration::from_nanos_f64(1e9 * seconds).min(UNLIMITED_DURATION)
+    Duration::from_secs_f64(seconds).min(UNLIMITED_DURATION)
 }

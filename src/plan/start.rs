@@ -351,13 +351,13 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
         let between_writes = 1.0 / limit.as_per_second();
         if between_writes > LAG_SETTLING_TIME.as_secs_f64() {
-            time += Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes);
+            time += Duration::from_secs_f64(RELAXATION_TIMES * between_writes);
         }
     }
 
     let loads = quota_loads(case, index);
     if loads.iter().any(QuotaLoad::starts_empty) {
-        time += Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * backoff_seconds(case, index));
+        time += Duration::from_secs_f64(RELAXATION_TIMES * backoff_seconds(case, index));
     }
     let of_quota = loads.iter().map(QuotaLoad::settling_time).max();
     time + of_quota.unwrap_or_default()
@@ -384,7 +384,7 @@ fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
     let between_writes = case.namespaces[index].catalog.count() as f64 / write_rate;
-    Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * between_writes)
+    Duration::from_secs_f64(RELAXATION_TIMES * between_writes)
 }
 
 /// The longest time for which the past of a case matters.
@@ -432,7 +432,7 @@ fn queue_settling_time(case: &Case) -> Duration {
                 .fold(longest, f64::max);
         }
     }
-    let of_servers = Duration::from_nanos_f64(RELAXATION_TIMES * 1e9 * longest);
+    let of_servers = Duration::from_secs_f64(RELAXATION_TIMES * longest);
     of_servers.max(time_behind_caches(case))
 }
 
@@ -509,7 +509,7 @@ impl QuotaLoad {
         if self.starts_empty() && self.is_upper_bound {
             requests += PERIODS_TO_REFILL * saved;
         }
-        Duration::from_nanos_f64(1e9 * requests / self.rate.as_per_second())
+        Duration::from_secs_f64(requests / self.rate.as_per_second())
     }
 }
 
@@ -533,7 +533,7 @@ fn time_behind_caches(case: &Case) -> Duration {
     let filling = cached_in_front_of_queues(case)
         .map(|index| cache_settling_time(case, index))
         .max();
-    Duration::from_nanos_f64(SHARE_OF_FILLING * 1e9 * filling.unwrap_or_default().as_secs_f64())
+    Duration::from_secs_f64(SHARE_OF_FILLING * filling.unwrap_or_default().as_secs_f64())
 }
 
 /// Returns the namespaces whose caches fill before time zero and whose misses can wait in a queue.
@@ -710,7 +710,7 @@ fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration
             Some(EvictionSpec::Lru) => turnover,
             // The other policies remember older reads, too.
             Some(_) => turnover + turnover,
-            None => Duration::from_nanos_f64(1e9 * requests / rate),
+            None => Duration::from_secs_f64(requests / rate),
         };
         longest = longest.max(time);
     }
@@ -797,7 +797,7 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
             longest_seconds = longest_seconds.max(requests / rate_per_cache);
         }
     }
-    Duration::from_nanos_f64(TURNOVERS * 1e9 * longest_seconds)
+    Duration::from_secs_f64(TURNOVERS * longest_seconds)
 }
 
 /// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in

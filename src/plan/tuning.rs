@@ -55,7 +55,7 @@ pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 // `every_slow_setting_has_settled_before_the_measurement` in `tests/it/sizing.rs`.
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
-pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_nanos(1_000_000_000);
+pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_secs(1);
 
 /// How often a cache of limited capacity must fill before it is in its long-run state. A cache that
 /// fills in 10 s is taken to have settled after `TURNOVERS` × 10 s.
@@ -75,7 +75,7 @@ pub(crate) const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 pub(crate) const MAX_STALL_SERVICES: f64 = 1e5;
 
 /// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
-pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_400 * 1_000_000_000);
+pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_secs(3_650 * 86_400);
 
 // Sample accuracy
 //
@@ -83,7 +83,7 @@ pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_nanos(3_650 * 86_4
 // `beside_full.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`, check for that.
 
 /// Even without caches and lags, operations are in flight for a moment.
-pub(crate) const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
+pub(crate) const MIN_MARGIN: Duration = Duration::from_secs(1);
 
 /// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
 /// of them are in a margin, and twice as many in a window, which makes the error at most 1%.
@@ -94,7 +94,7 @@ pub(crate) const WRITES_AT_THE_LIMIT: f64 = 25.0;
 pub(crate) const MARGINS_TO_RECOVER: u64 = 3;
 
 /// If the rate follows the day, no period is longer than two hours, or than one slice.
-pub(crate) const LONGEST_DAILY_PERIOD: Duration = Duration::from_nanos(2 * 3_600_000_000_000);
+pub(crate) const LONGEST_DAILY_PERIOD: Duration = Duration::from_secs(2 * 3_600);
 
 /// At least this many entries of the widest strata fit into each queue of a cache. With fewer, the
 /// time until an eviction varies too much: with 100, the p99 of staleness was 3.5% too long.

@@ -10,7 +10,7 @@ use edgelag_model::faults::Fault;
 use crate::offered_load::estimate_loads;
 use crate::situations::{at_time, during_fault, worst_slowdown};
 
-const STEP: Duration = Duration::from_nanos(1_800_000_000_000);
+const STEP: Duration = Duration::from_secs(1_800);
 const STEPS_PER_DAY: u32 = 48;
 
 /// How much incidents hurt at some time. The first field matters most.

@@ -91,7 +91,7 @@ fn span_to_advance(query: &Query) -> Result<Duration, Rejection> {
         && let Ok(seconds) = text.parse::<f64>()
         && (0.0..=MAX_ADVANCE).contains(&seconds)
     {
-        return Ok(Duration::from_nanos_f64(seconds * 1e9));
+        return Ok(Duration::from_secs_f64(seconds));
     }
     Err(Rejection::bad_request(
         "Send the time to advance, for example ?seconds=30",

@@ -17,7 +17,7 @@ use crate::requests::Request;
 use crate::trial::streams::Purpose;
 
 /// Time after which a change that could not be written is sent again.
-const RESENT_AFTER: Duration = Duration::from_nanos(1_000_000_000);
+const RESENT_AFTER: Duration = Duration::from_secs(1);
 
 /// A committed write on its way to another namespace.
 #[derive(Clone, Copy, Debug)]

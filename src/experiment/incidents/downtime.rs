@@ -412,7 +412,7 @@ impl OutageTimer<'_> {
         };
 
         let latest =
-            (run.times.end + Duration::from_nanos_f64(1e9 * timeout)).min(self.episode.calm_until);
+            (run.times.end + Duration::from_secs_f64(timeout)).min(self.episode.calm_until);
         // With sparse traffic, an empty bin doesn't mean that the outage is over.
         let may_be_down = |bin: usize| {
             let disrupted = series.disruptions.get(&bin).map_or(0, Disruption::requests);

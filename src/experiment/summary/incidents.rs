@@ -209,7 +209,7 @@ impl<'a> NamespaceIncidents<'a> {
 
     /// Counts the writes that an episode loses, which mostly committed since the previous one.
     fn lost_writes(&self, position: usize) -> Option<SampledEstimate> {
-        const PAUSE: Duration = Duration::from_nanos(1_000_000_000);
+        const PAUSE: Duration = Duration::from_secs(1);
 
         let case = self.trials.case;
         let grid = &self.phases.grid;

@@ -306,7 +306,7 @@ mod tests {
     use edgelag_sim::{RecordState, Staleness};
 
     fn at(millis: u64) -> Time {
-        Time::ZERO + Duration::from_nanos(millis * 1_000_000)
+        Time::ZERO + Duration::from_millis(millis)
     }
 
     fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
@@ -421,7 +421,7 @@ mod tests {
         assert_eq!(picked(&at_time(310)), [(3, Reason::Nearest)]);
         assert_eq!(pick(&history(), &at_time(300)), Selection::Fresh(2));
         let in_period = ReadSelector {
-            resolution: Duration::from_nanos(60_000_000),
+            resolution: Duration::from_millis(60),
             ..at_time(250)
         };
         assert_eq!(pick(&history(), &in_period), Selection::Fresh(2));

@@ -292,7 +292,7 @@ pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Ti
     let recorded: f64 = case.populations.iter().map(recorded_rate).sum();
 
     let bytes_per_second = BYTES_OF_STEPS * of_key + size_of::<Record>() as f64 * recorded;
-    let span = Duration::from_nanos_f64(1e9 * MAX_TRACE_BYTES / bytes_per_second);
+    let span = Duration::from_secs_f64(MAX_TRACE_BYTES / bytes_per_second);
     if span >= case.duration.since(case.warmup) {
         return Time::NEVER;
     }

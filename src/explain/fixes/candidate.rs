@@ -77,7 +77,7 @@ impl Change {
         apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Option<Change> {
         /// Shorter intervals and TTLs help little more, and take long to simulate.
-        const SHORT: Duration = Duration::from_nanos(100_000_000);
+        const SHORT: Duration = Duration::from_millis(100);
 
         let part = |divisor| rounded(Duration::from_nanos(current.as_nanos() / divisor));
         let shortest = part(100).min(SHORT).max(minimum);
@@ -98,7 +98,7 @@ impl Change {
         reach: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Change {
-        const SHORTEST: Duration = Duration::from_nanos(1_000_000);
+        const SHORTEST: Duration = Duration::from_millis(1);
 
         let guess = rounded(current + margin).max(current);
         Change::Timed(TimedFix {

@@ -20,10 +20,10 @@ use crate::analysis::TrialContext;
 /// The retries that are proposed. Their waits double.
 const RETRIES: u8 = 3;
 /// The default of `retries.longest`.
-const LONGEST_BACKOFF: Duration = Duration::from_nanos(20_000_000_000);
+const LONGEST_BACKOFF: Duration = Duration::from_secs(20);
 
 /// The least time by which a guess lengthens a wait.
-const MIN_MARGIN: Duration = Duration::from_nanos(1_000_000_000);
+const MIN_MARGIN: Duration = Duration::from_secs(1);
 
 /// The causes that waiting can remove.
 const TOO_EARLY: [FlowFailure; 2] = [FlowFailure::TooOld, FlowFailure::ReadYourWrites];

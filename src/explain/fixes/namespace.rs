@@ -16,11 +16,11 @@ use super::candidate::{Change, Fix, spoken, written};
 use crate::analysis::TrialContext;
 use Owner::{Application, Customer, Vendor};
 
-const SECOND: Duration = Duration::from_nanos(1_000_000_000);
+const SECOND: Duration = Duration::from_secs(1);
 
 /// A second purge has to come after a lagging replica has received the write. Lags of up to a few
 /// seconds are usual.
-const AFTER_LAG: Duration = Duration::from_nanos(5_000_000_000);
+const AFTER_LAG: Duration = Duration::from_secs(5);
 
 /// What goes wrong in a namespace, which decides the fixes that are worth a test.
 #[derive(Clone, Copy)]
@@ -322,7 +322,7 @@ impl CacheTier {
         if refresh_ahead > Duration::ZERO && refresh_ahead >= ttl {
             let share =
                 refresh_ahead.as_secs_f64() / self.rules.lifetimes().mean_fresh.as_secs_f64();
-            let scaled = Duration::from_nanos_f64(share * ttl.as_nanos() as f64);
+            let scaled = ttl.mul_f64(share);
             settings.push(self.below(&format!("refresh_ahead={}", written(scaled))));
         }
 

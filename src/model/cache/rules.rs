@@ -8,7 +8,7 @@ use super::spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
 /// With a shorter TTL, a value may be too old to share by the time it arrives.
-const MIN_TTL_TO_SHARE: Duration = Duration::from_nanos(1_000_000_000);
+const MIN_TTL_TO_SHARE: Duration = Duration::from_secs(1);
 
 /// The rules that all caches of a tier share. [`TierSpec`] documents them.
 ///
@@ -203,7 +203,7 @@ impl Rules {
         let cycle = lifetime + 1.0 / start.request_rate;
         let remaining = uniform * cycle;
 
-        let renewed = start.since + Duration::from_nanos_f64(remaining * 1e9);
+        let renewed = start.since + Duration::from_secs_f64(remaining);
         (remaining < lifetime && now < renewed).then(|| renewed + self.refresh_ahead)
     }
 }

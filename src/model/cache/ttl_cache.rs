@@ -612,7 +612,7 @@ mod tests {
     const KEY: KeyId = KeyId(3);
 
     fn at(secs: u64) -> Time {
-        Time::ZERO + Duration::from_nanos(secs * 1_000_000_000)
+        Time::ZERO + Duration::from_secs(secs)
     }
 
     fn empty_cache(options: &str) -> Cache<u32> {

@@ -219,8 +219,7 @@ impl DelayEstimator<'_> {
             } => {
                 let usual =
                     self.network_time(namespace) + delays.replica_service + delays.cache_service;
-                Duration::from_nanos_f64(factor * usual.as_nanos() as f64)
-                    + added * Delays::HOPS_PER_REQUEST
+                usual.mul_f64(factor) + added * Delays::HOPS_PER_REQUEST
             }
             FaultEffect::Clock { ahead, .. } => {
                 delays.clock_skew += Duration::from_nanos_f64(ahead.abs());

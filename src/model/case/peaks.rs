@@ -8,7 +8,7 @@ use super::{Case, Resource, Stream};
 use crate::replication::ExchangeKind;
 use crate::workload::Peak;
 
-const HOUR: Duration = Duration::from_nanos(3_600_000_000_000);
+const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 
 impl Case {

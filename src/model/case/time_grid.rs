@@ -19,8 +19,8 @@ use edgelag_base::{Duration, Time};
 use super::{Case, Incident, SLICES, slice_width};
 
 /// Shorter phases would have too few requests for percentiles.
-const SHORTEST_RECOVERY: Duration = Duration::from_nanos(5_000_000_000);
-const SHORTEST_BIN: Duration = Duration::from_nanos(20_000_000);
+const SHORTEST_RECOVERY: Duration = Duration::from_secs(5);
+const SHORTEST_BIN: Duration = Duration::from_millis(20);
 
 /// A segment's length is the time since the incident divided by this, and likewise for bins.
 const SEGMENT_DIVISOR: u64 = 4;
@@ -30,7 +30,7 @@ const BIN_DIVISOR: u64 = 16;
 const MAX_REFINED_CHANGES: usize = 64;
 
 /// A queue can take this long to show the damage of a step change.
-const STEP_CHANGE_ONSET: Duration = Duration::from_nanos(30_000_000_000);
+const STEP_CHANGE_ONSET: Duration = Duration::from_secs(30);
 
 /// The time up to the end of an incident, and the calm that follows it.
 ///

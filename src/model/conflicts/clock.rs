@@ -306,7 +306,7 @@ mod tests {
 
     fn drifting_clock(duration: Time) -> Clocks {
         let spec = ConflictsSpec::Clock(ClockSpec {
-            skew: Skew::Normal(Duration::from_nanos(1_000_000)),
+            skew: Skew::Normal(Duration::from_millis(1)),
             drift_ppm: DriftPpm(1_000.0),
             whose: StampClock::Coordinator,
         });

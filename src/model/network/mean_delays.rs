@@ -55,7 +55,7 @@ mod tests {
     const B: LocationIx = LocationIx(1);
 
     fn millis(millis: u64) -> Duration {
-        Duration::from_nanos(millis * 1_000_000)
+        Duration::from_millis(millis)
     }
 
     fn assert_close(actual: f64, expected: f64) {

@@ -123,7 +123,7 @@ impl Propagator {
             .substream(u64::from(follower.0));
         let rate = triggers.rate_at(placement.at[follower], write.begun);
         let gaps: f64 = stream.rng().sample(Exp1);
-        (rate > 0.0).then(|| Duration::from_nanos_f64(1e9 * gaps / rate))
+        (rate > 0.0).then(|| Duration::from_secs_f64(gaps / rate))
     }
 
     /// Followers receive writes straight from the source, in log order.

@@ -102,5 +102,5 @@ impl Protocol for Gossip {
 /// that, because some contacts reach replicas that already have the write.
 pub(super) fn typical_lag(every: Duration, replica_count: u16) -> Duration {
     let rounds = 2.0 * log2(f64::from(replica_count));
-    Duration::from_nanos_f64(rounds * every.as_nanos() as f64)
+    every.mul_f64(rounds)
 }

@@ -27,7 +27,7 @@ use super::requester::Destination;
 use super::traits::{Copies, Election, Leadership, Propagation, Recovery, Traits, Writer};
 
 /// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
-const ACK_TIMEOUT: Duration = Duration::from_nanos(1_000_000_000);
+const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Primary-backup replication.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

@@ -293,7 +293,7 @@ mod tests {
     }
 
     fn millis(millis: u64) -> Duration {
-        Duration::from_nanos(millis * 1_000_000)
+        Duration::from_millis(millis)
     }
 
     /// The share of the draws for each key.

@@ -15,7 +15,7 @@ use crate::start::memory;
 use crate::tuning::{MIN_MARGIN, WRITES_AT_THE_LIMIT};
 
 /// The one-way delay to the other side of the world.
-const LONGEST_TRIP: Duration = Duration::from_nanos(200_000_000);
+const LONGEST_TRIP: Duration = Duration::from_millis(200);
 
 /// Returns the time after which clients, caches, and replicas no longer show that traffic paused.
 pub(super) fn margin(case: &Case) -> Duration {
@@ -33,7 +33,7 @@ pub(super) fn margin(case: &Case) -> Duration {
             .and_then(|quota| quota.writes_per_key)
         {
             let seconds = WRITES_AT_THE_LIMIT * limit.burst() / limit.as_per_second();
-            margin = margin.max(Duration::from_nanos_f64(seconds * 1e9));
+            margin = margin.max(Duration::from_secs_f64(seconds));
         }
     }
     margin
@@ -47,9 +47,7 @@ pub(super) fn aftermath(case: &Case, fault: &Fault, length: Duration) -> Duratio
         }
         FaultEffect::Slow { added, .. } => *added,
         FaultEffect::Link { impairment, .. } => match *impairment {
-            LinkImpairment::Slow { added, factor } => {
-                added + Duration::from_nanos_f64(factor * LONGEST_TRIP.as_nanos() as f64)
-            }
+            LinkImpairment::Slow { added, factor } => added + LONGEST_TRIP.mul_f64(factor),
             LinkImpairment::Down | LinkImpairment::Lossy(_) => time_to_catch_up(case, length),
         },
         FaultEffect::Site { .. } | FaultEffect::Replicas { .. } => time_to_catch_up(case, length),

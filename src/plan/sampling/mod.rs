@@ -171,7 +171,7 @@ impl Planner<'_> {
             .iter()
             .map(Population::operations_per_second)
             .sum();
-        Duration::from_nanos_f64(1e9 * operations / rate)
+        Duration::from_secs_f64(operations / rate)
     }
 
     /// Simulates all traffic right after a cold start, if the keys outside the sample can then drop

@@ -11,7 +11,7 @@ use crate::text::{Diagnostic, Document, SourceRange, quoted};
 const MAX_SUB_CACHES: u16 = 1_000;
 
 /// Shorter intervals of timers would flood a trial with polls that no client has asked for.
-const MIN_POLL_INTERVAL: Duration = Duration::from_nanos(1_000_000);
+const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Checks each tier of caches. An upper tier also requires a tier in front of it.
 pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {

@@ -423,7 +423,7 @@ fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Optio
     }
 
     for seconds in COMMON_RESOLUTIONS {
-        let period = Duration::from_nanos(seconds * 1_000_000_000);
+        let period = Duration::from_secs(seconds);
         if rows.looks_rounded_to(period) {
             rows.spread(period, request.duration);
             return Some(seconds);

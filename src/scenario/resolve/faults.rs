@@ -21,7 +21,7 @@ use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, SourceRange};
 
 /// How long other locations take to detect a fault, unless the scenario sets `detection_time`.
-const DEFAULT_DETECTION_TIME: Duration = Duration::from_nanos(1_000_000_000);
+const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(1);
 
 /// Maximum factor by which a slow link or site multiplies its delays.
 const MAX_SLOWDOWN_FACTOR: f64 = 1e6;

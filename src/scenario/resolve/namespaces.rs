@@ -37,7 +37,7 @@ use crate::text::{Diagnostic, Document, SourceRange, quoted};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
 /// clients are between 1 and 10 s.
-const DEFAULT_TIMEOUT: Duration = Duration::from_nanos(5_000_000_000);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The locations that a namespace names, before the network between them is built.
 pub(super) struct NamespaceLocations {

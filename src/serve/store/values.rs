@@ -14,7 +14,7 @@ use super::resources::{Quota, Reservation};
 use crate::scenario::EntryPoint;
 
 /// Messages are assumed to arrive within this time, or never.
-const IN_TRANSIT: Duration = Duration::from_nanos(60_000_000_000);
+const IN_TRANSIT: Duration = Duration::from_secs(60);
 
 /// A value to put.
 #[derive(Clone, Debug)]

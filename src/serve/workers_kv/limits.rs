@@ -17,9 +17,9 @@ pub(super) const VALUE_BYTES: usize = 25 << 20;
 /// Maximum size of metadata in bytes.
 pub(super) const METADATA_BYTES: usize = 1_024;
 /// Minimum time until a value expires, unless the scenario sets `limits.min_expiry`.
-const DEFAULT_MIN_EXPIRY: Duration = Duration::from_nanos(60_000_000_000);
+const DEFAULT_MIN_EXPIRY: Duration = Duration::from_secs(60);
 /// Minimum `cacheTtl`, unless the scenario sets `limits.min_ttl`.
-const DEFAULT_MIN_TTL: Duration = Duration::from_nanos(30_000_000_000);
+const DEFAULT_MIN_TTL: Duration = Duration::from_secs(30);
 /// Maximum number of keys in one page of a list.
 pub(super) const LIST_KEYS: usize = 1_000;
 /// Maximum number of keys that a Worker can read at once.

@@ -321,5 +321,5 @@ fn whole_seconds(value: &Value) -> u64 {
 }
 
 fn span_of_seconds(seconds: u64) -> Duration {
-    Duration::from_nanos(seconds.saturating_mul(1_000_000_000))
+    Duration::from_secs(seconds)
 }

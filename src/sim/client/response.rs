@@ -319,7 +319,7 @@ impl ClientHandler<'_, '_> {
         let stream = Purpose::Expiry.of(group.stream).substream(key.0.into());
         let ttl = writers.expires.as_ref()?.first_of(stream);
         let left: f64 = Purpose::InitialExpiry.of(stream).rng().random();
-        let expires = group.spec.begins + Duration::from_nanos_f64(left * ttl.as_nanos() as f64);
+        let expires = group.spec.begins + ttl.mul_f64(left);
         (now < expires).then(|| expires.since(now))
     }
 

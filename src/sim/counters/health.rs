@@ -12,7 +12,7 @@ use edgelag_stats::Counts;
 use super::{EndedOperation, Merge, merge_fields};
 
 /// A successful request that takes longer than this has stalled, and counts toward downtime.
-pub const STALL_TIME: Duration = Duration::from_nanos(1_000_000_000);
+pub const STALL_TIME: Duration = Duration::from_secs(1);
 
 /// Counters for each bin of the [`TimeGrid`](edgelag_model::case::TimeGrid).
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

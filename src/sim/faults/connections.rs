@@ -11,7 +11,7 @@ use super::{Faults, failed_links};
 use crate::message::Endpoints;
 
 /// How long a connection between replicas resends a message over a lossy link.
-pub(crate) const STREAM_PATIENCE: Duration = Duration::from_nanos(3_600_000_000_000);
+pub(crate) const STREAM_PATIENCE: Duration = Duration::from_secs(3_600);
 
 /// Connections over a link that works again after a failure.
 #[derive(Clone, Copy, Debug)]

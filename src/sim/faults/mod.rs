@@ -361,7 +361,7 @@ impl<'a> Faults<'a> {
     pub(crate) fn slowed_service(&self, location: LocationIx, normal: Duration) -> Duration {
         match self.sites[location].slowness.factor {
             1.0 => normal,
-            factor => Duration::from_nanos_f64(normal.as_nanos() as f64 * factor),
+            factor => normal.mul_f64(factor),
         }
     }
 }

@@ -22,7 +22,7 @@ use crate::group::channels::Channel;
 use crate::trial::{MemberMessage, Trial};
 
 /// For this long, rates count as constant. The wait grows only slowly with the rate.
-const RATES_VALID_FOR: Duration = Duration::from_nanos(1_000_000_000);
+const RATES_VALID_FOR: Duration = Duration::from_secs(1);
 
 /// What a namespace keeps about absent messages; nothing without a sample.
 #[derive(Default)]

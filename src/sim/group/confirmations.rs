@@ -9,7 +9,7 @@ use crate::hold::{ExchangeId, Hold, Holds};
 
 /// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
 /// repeats its request after this time (`readIndexRetryTime`).
-const RETRY: Duration = Duration::from_nanos(500_000_000);
+const RETRY: Duration = Duration::from_millis(500);
 
 /// The member through which a read reaches the consensus group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

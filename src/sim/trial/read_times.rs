@@ -74,5 +74,5 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
     // In an M/M/c queue with service time s, P(wait > t) ≤ exp(−t (c − λs) / s); see L. Kleinrock,
     // Queueing Systems, vol. 1, 1975. Requests that take at most s wait less.
     let wait = rare_work * (1.0 + ln(RARE_DELAY) / spare_servers);
-    slowest_service + Duration::from_nanos_f64(wait * 1e9)
+    slowest_service + Duration::from_secs_f64(wait)
 }

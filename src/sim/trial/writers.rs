@@ -12,7 +12,7 @@ use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// A rate that follows the day counts as constant for a quarter of an hour.
-const STEP_OF_A_DAY: Duration = Duration::from_nanos(900_000_000_000);
+const STEP_OF_A_DAY: Duration = Duration::from_secs(900);
 /// Times of more than ten days have longer steps.
 const MAX_STEPS: u64 = 1_000;
 
@@ -217,7 +217,7 @@ impl ExpectedArrivals {
         let reached = self.arrivals.get(next)?;
 
         let steps = whole_steps as f64 + (arrivals - passed) / (reached - passed);
-        let before = Duration::from_nanos_f64(steps * self.step.as_nanos() as f64);
+        let before = self.step.mul_f64(steps);
         Some(self.end.earlier_by(before))
     }
 }

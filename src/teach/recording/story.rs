@@ -55,7 +55,7 @@ const PREFERRED_OPERATIONS: usize = 24;
 /// The recording starts and ends with a pause of its length divided by this number.
 const MARGIN_DIVISOR: u64 = 24;
 /// The length of a story without stale reads: one second, so that its messages are seen.
-const MIN_LENGTH: Duration = Duration::from_nanos(1_000_000_000);
+const MIN_LENGTH: Duration = Duration::from_secs(1);
 
 /// Frames a typical stale read, or else the first measured write. Returns `None` without either.
 pub(super) fn choose(history: &History) -> Option<Story> {

@@ -18,7 +18,7 @@ use super::clients::{KeyClass, PoissonClients, key_classes};
 /// Maximum number of keys times locations, so that formulas take no longer than the simulation.
 const MAX_CYCLES: usize = 1_000_000;
 /// Longer delays of messages count as this, for their means.
-const MAX_DELAY: Duration = Duration::from_nanos(60_000_000_000);
+const MAX_DELAY: Duration = Duration::from_secs(60);
 
 /// The life of one key in one cache. Rates are per second, times in seconds.
 pub(super) struct Cycle {

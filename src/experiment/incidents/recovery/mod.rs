@@ -28,10 +28,10 @@ const RELATIVE_TOLERANCE: f64 = 0.1;
 const STANDARD_ERRORS: f64 = 4.0;
 
 /// Recovery is over once a signal has been normal for as long as it was elevated, plus this.
-const CONFIRMATION: Duration = Duration::from_nanos(30_000_000_000);
+const CONFIRMATION: Duration = Duration::from_secs(30);
 
 /// Under a daily curve, older traffic is too different to serve as a baseline.
-const DAILY_BASELINE: Duration = Duration::from_nanos(2 * 3_600_000_000_000);
+const DAILY_BASELINE: Duration = Duration::from_secs(2 * 3_600);
 
 /// Bounds the work for scenarios with thousands of bursts.
 const MAX_BASELINE_BINS: usize = 512;

@@ -17,7 +17,7 @@ use super::{Scan, Signal, allowed_excess};
 use crate::trials::CaseTrials;
 
 /// Damage that stops this soon after a fault ends was caused by that fault.
-const PROMPT: Duration = Duration::from_nanos(5_000_000_000);
+const PROMPT: Duration = Duration::from_secs(5);
 
 /// The time from the end of an incident until the faults that outlast it have ended.
 pub(super) struct Overlap {

@@ -464,7 +464,7 @@ impl Case {
                 FaultEffect::Link {
                     impairment: LinkImpairment::Slow { added, factor },
                     ..
-                } => trip = Duration::from_nanos_f64(trip.as_nanos() as f64 * factor) + added,
+                } => trip = trip.mul_f64(factor) + added,
                 _ => {}
             }
         }

@@ -251,7 +251,7 @@ mod tests {
     use super::*;
 
     fn millis(millis: u64) -> Duration {
-        Duration::from_nanos(millis * 1_000_000)
+        Duration::from_millis(millis)
     }
 
     /// The times of reads after they were spread. All times are in milliseconds.

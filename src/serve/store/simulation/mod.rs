@@ -24,7 +24,7 @@ use crate::store::values::{Content, Values};
 
 /// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
 /// waits for a new value would get the old one from its cache forever.
-const POLL: Duration = Duration::from_nanos(100_000_000);
+const POLL: Duration = Duration::from_millis(100);
 
 /// The trial of a session, with its values.
 pub(super) struct Simulation<'s> {

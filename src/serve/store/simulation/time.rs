@@ -14,7 +14,7 @@ use crate::store::error::StoreError;
 /// How long the simulation may fall behind a running clock while no operation is in progress.
 const MAX_IDLE: StdDuration = StdDuration::from_millis(100);
 /// A step simulates the next event, and those within this time after it.
-const STEP: Duration = Duration::from_nanos(10_000_000);
+const STEP: Duration = Duration::from_millis(10);
 /// The number of steps before the next request is handled.
 const STEPS_BETWEEN_REQUESTS: u32 = 100;
 

@@ -15,7 +15,7 @@ use crate::oracle::FreedVersion;
 use crate::trial::Trial;
 
 /// The margin for reads and writes that are on their way.
-const MESSAGE_MARGIN: Duration = Duration::from_nanos(10_000_000_000);
+const MESSAGE_MARGIN: Duration = Duration::from_secs(10);
 
 /// Garbage collection begins after this many commits, which take about a megabyte.
 const COMMITS_BEFORE_COLLECTION: u64 = 1 << 15;

@@ -20,7 +20,7 @@ use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 
 /// Time between two requests for missed writes, while older writes are still on their way.
-const REPEAT_AFTER: Duration = Duration::from_nanos(1_000_000_000);
+const REPEAT_AFTER: Duration = Duration::from_secs(1);
 
 /// Round trips to open a connection for a log, before missed writes can be requested over it. After
 /// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round

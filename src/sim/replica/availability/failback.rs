@@ -13,7 +13,7 @@ use crate::group::membership::Failback;
 use crate::replica::ReplicaHandler;
 
 /// How often a draining leader checks for requests in flight.
-const DRAIN_INTERVAL: Duration = Duration::from_nanos(5_000_000);
+const DRAIN_INTERVAL: Duration = Duration::from_millis(5);
 
 impl ReplicaHandler<'_, '_> {
     /// Starts, continues, or abandons the handoff.

@@ -11,7 +11,7 @@ use crate::oracle::Loss;
 use crate::replica::ReplicaHandler;
 
 /// A replica that can reach no source retries after this time.
-const RETRY_AFTER: Duration = Duration::from_nanos(1_000_000_000);
+const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 impl ReplicaGroup<'_> {
     /// Lets a primary continue without the data that it has lost, if the policy does so. Returns

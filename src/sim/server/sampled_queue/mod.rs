@@ -353,7 +353,7 @@ impl Slowdowns {
 }
 
 fn from_seconds(seconds: f64) -> Duration {
-    Duration::from_nanos_f64(1e9 * seconds)
+    Duration::from_secs_f64(seconds)
 }
 
 fn rng_stream(trial: &Trial, resource: Resource) -> RngStream {

@@ -12,7 +12,7 @@ use edgelag_model::case::Resource;
 use crate::trial::sample::Copies;
 
 /// A request reaches all replicas within this time.
-const MAX_AGE: Duration = Duration::from_nanos(500_000_000);
+const MAX_AGE: Duration = Duration::from_millis(500);
 
 /// Replicas whose utilizations differ by more than this have different waits.
 const MAX_DIFFERENCE: f64 = 0.03;

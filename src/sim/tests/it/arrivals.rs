@@ -107,7 +107,7 @@ fn arrivals_follow_hourly_weights() {
 
     // The first arrivals come eight and a half hours after the start at 0:34, so a duration of one
     // hour has none.
-    let one_hour = Time::ZERO + Duration::from_nanos(3_600 * 1_000_000_000);
+    let one_hour = Time::ZERO + Duration::from_secs(3_600);
     assert_eq!(process.per_second(one_hour), 0.0);
 }
 

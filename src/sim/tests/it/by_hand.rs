@@ -206,7 +206,7 @@ fn connections_resume_at_their_first_retry_after_a_link_failure() {
 
         let records = replay(&world("100ms", "['a', 'b']", &policy), &operations).records;
         assert_eq!(behind(&records), [1, 0, 1, 0], "{seconds} s");
-        assert_eq!(latency(&records[1]), Duration::from_nanos(100_000_000));
+        assert_eq!(latency(&records[1]), Duration::from_millis(100));
     }
 }
 
@@ -479,7 +479,7 @@ fn a_hedge_goes_to_another_location() {
 
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
     let records = replay(&text, &[get(50.0, "a", "x")]).records;
-    assert_eq!(latency(&records[0]), Duration::from_nanos(400_000_000));
+    assert_eq!(latency(&records[0]), Duration::from_millis(400));
 }
 
 /// Responses to reads take 70 ms from c to a, and no time to b.
@@ -493,10 +493,7 @@ fn a_link_has_its_own_delay_for_answers() {
     let text = world("0s", "['c']", &format!("replication.single = {{}}\n{link}"));
     let records = replay(&text, &[get(1.0, "a", "x"), get(2.0, "b", "x")]).records;
     let latencies: Vec<Duration> = records.iter().map(latency).collect();
-    assert_eq!(
-        latencies,
-        [Duration::from_nanos(70_000_000), Duration::ZERO]
-    );
+    assert_eq!(latencies, [Duration::from_millis(70), Duration::ZERO]);
 }
 
 /// Three of four voters are a majority: a write in a waits for c or d, to which requests take
@@ -511,7 +508,7 @@ fn half_of_the_voters_are_no_majority() {
     let text =
         world("0s", "['a', 'b', 'c', 'd']", &consensus).replace("c = {} }", "c = {}, d = {} }");
     let records = replay(&text, &[set(10.0, "a", "x")]).records;
-    assert_eq!(latency(&records[0]), Duration::from_nanos(100_000_000));
+    assert_eq!(latency(&records[0]), Duration::from_millis(100));
 }
 
 /// The upper cache got the value at 1 s, so the edge cache in b, which gets it at 6 s, keeps it
@@ -572,7 +569,7 @@ fn a_write_commits_at_its_commit_time_wherever_the_replicas_are() {
         let records = replay(&world(rtt, "['a', 'b']", policy), &operations).records;
         assert_eq!(
             latency(&records[0]),
-            Duration::from_nanos(expected * 1_000_000),
+            Duration::from_millis(expected),
             "{rtt}"
         );
     }

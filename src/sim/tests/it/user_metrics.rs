@@ -76,7 +76,7 @@ fn shares_match_the_history() {
 fn read_backs_match_the_history() {
     let found = run(USERS);
     let history = history();
-    let after = Duration::from_nanos(1_000_000_000);
+    let after = Duration::from_secs(1);
 
     let case = &load(USERS).cases[0];
     let is_editor = |record: &Record| case.populations[record.client.population].step.is_some();

@@ -18,7 +18,7 @@ use edgelag_test_support::lab::{load, load_with_file};
 const KEY: (NamespaceIx, KeyId) = (NamespaceIx(0), KeyId(0));
 
 fn at(millis: u64) -> Time {
-    Time::ZERO + Duration::from_nanos(millis * 1_000_000)
+    Time::ZERO + Duration::from_millis(millis)
 }
 
 fn record_between(case: &Case, from: Time, until: Time) -> Recording {

@@ -95,7 +95,7 @@ fn cassandra_asks_only_the_replicas_that_it_needs() {
 /// cassandra.yaml: 5 s for reads, 2 s for writes. Tables retry speculatively at p99.
 #[test]
 fn cassandra_has_its_default_timeouts_and_retries() {
-    let seconds = |count: u64| Some(Duration::from_nanos(count * 1_000_000_000));
+    let seconds = |count: u64| Some(Duration::from_secs(count));
 
     for name in [
         "cassandra-one",
@@ -114,7 +114,7 @@ fn cassandra_has_its_default_timeouts_and_retries() {
 /// The timeouts of a system apply unless the workload's own file has others, and stay with it.
 #[test]
 fn timeouts_follow_their_system() {
-    let seconds = |count: u64| Some(Duration::from_nanos(count * 1_000_000_000));
+    let seconds = |count: u64| Some(Duration::from_secs(count));
     let own = indoc! {"
         duration = '60s'
         network.rtt.geo.profile = 'backbone'

@@ -97,7 +97,7 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
     const PAIRS: u32 = 400_000;
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
-    let duration = Time::ZERO + Duration::from_nanos(10_000_000_000);
+    let duration = Time::ZERO + Duration::from_secs(10);
     let [here, there] = [LocationIx(0), LocationIx(1)];
 
     let mut lost = 0;
@@ -107,7 +107,7 @@ fn assert_later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected
         let mut clocks = Clocks::new(&spec, offsets, Time::ZERO, duration, std::iter::empty())
             .expect("they order writes");
 
-        let first = Time::ZERO + Duration::from_nanos(5_000_000_000);
+        let first = Time::ZERO + Duration::from_secs(5);
         let second = first + Duration::from_nanos(gap_nanos(rng_stream));
         lost += u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
     }

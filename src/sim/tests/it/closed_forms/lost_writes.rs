@@ -20,7 +20,7 @@ const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, start = '
 const OUTAGE: &str = "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
 
 fn at(millis: u64) -> Time {
-    Time::ZERO + Duration::from_nanos(millis * 1_000_000)
+    Time::ZERO + Duration::from_millis(millis)
 }
 
 /// The operations of the first trial.

@@ -358,7 +358,7 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
             let waited = record.ended().since(record.begun);
             let expected = match begun {
                 _ if record.kind != rejected => None,
-                10.0..12.0 => Some((Failure::TimedOut, Duration::from_nanos(500_000_000))),
+                10.0..12.0 => Some((Failure::TimedOut, Duration::from_millis(500))),
                 12.0..30.0 => Some((Failure::Unavailable, Duration::ZERO)),
                 _ => None,
             };

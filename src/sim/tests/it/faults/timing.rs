@@ -21,7 +21,7 @@ fn with_only_a_duration_an_incident_is_in_the_middle_of_the_measured_time() {
         .table("peak.sale", "factor = 2, for = '50s'");
     let case = &load(&text.text()).cases[0];
 
-    let second = |number: u64| Time::ZERO + Duration::from_nanos(number * 1_000_000_000);
+    let second = |number: u64| Time::ZERO + Duration::from_secs(number);
     let period = case.faults[0].schedule.fixed_period();
     assert_eq!(period, Some(second(140)..second(160)));
     assert_eq!(case.peaks[0].from, second(125));

@@ -164,7 +164,7 @@ fn a_peak_and_the_time_after_it_are_simulated_in_full() {
         factor = 3
     "#};
     let case = load(&format!("{PLANET}{peak}")).cases.remove(0);
-    let minute = |count: u64| Time::ZERO + Duration::from_nanos(count * 60_000_000_000);
+    let minute = |count: u64| Time::ZERO + Duration::from_secs(count * 60);
 
     let [before, during, after] = &sample_of(&case).periods[..] else {
         panic!("there are three periods");

@@ -9,7 +9,7 @@ use edgelag_sim::{ReplicaChange, StepKind};
 use edgelag_test_support::generator::part::{fields, set};
 use edgelag_test_support::generator::{Feature, Sample, Scenarios, policy};
 
-const DELAY: Duration = Duration::from_nanos(700_000_000);
+const DELAY: Duration = Duration::from_millis(700);
 
 /// A replica begins to serve a write.
 #[derive(Debug)]

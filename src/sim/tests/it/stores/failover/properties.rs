@@ -60,7 +60,7 @@ fn trace(case: &Case) -> TracedTrial {
 #[test]
 #[ignore = "slow"]
 fn no_message_comes_from_a_dead_sender() {
-    let one_way = Duration::from_nanos(10_000_000);
+    let one_way = Duration::from_millis(10);
     let scenarios = failing()
         .without("network")
         .with(set("network.rtt.constant", "20ms"));
