@@ -18,6 +18,7 @@ mod named;
 pub mod nanos;
 pub mod parallel;
 mod parse;
+mod peeked_map;
 mod problem;
 mod quantity;
 mod rng_stream;
@@ -33,6 +34,7 @@ pub use initial_versions::InitialVersions;
 pub use key_map::{KeyMap, KeyRows};
 pub use key_set::KeySet;
 pub use parse::parse_measured_nanos;
+pub use peeked_map::PeekedMap;
 pub use problem::Problem;
 pub use quantity::{
     Bandwidth, Bytes, Multiplier, Probability, Quantity, Rate, RateLimit, RateOrSchedule,

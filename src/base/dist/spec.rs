@@ -11,6 +11,7 @@ use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use super::percentiles::{PercentileKey, Percentiles, Quantile};
 use super::sampler::Dist;
+use crate::peeked_map::PeekedMap;
 use crate::{Probability, Problem, Quantity};
 
 /// A distribution of times or sizes. Each message, request or value draws its own sample.
@@ -146,10 +147,12 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
         Q::deserialize(F64Deserializer::new(number)).map(Dist::constant)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Dist<Q>, A::Error> {
-        // This only peeks: the reader of scenarios returns the same key until its value is read.
-        let first_key = map.next_key::<String>()?;
-        if first_key.is_some_and(|key| PercentileKey::parse(&key).is_some()) {
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Dist<Q>, A::Error> {
+        let mut map = PeekedMap::new(map)?;
+        if map
+            .first_key()
+            .is_some_and(|key| PercentileKey::parse(key).is_some())
+        {
             return read_percentiles(map);
         }
 

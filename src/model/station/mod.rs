@@ -13,7 +13,7 @@ use serde::de::value::{I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::{Dist, PointMass};
-use edgelag_base::{Duration, LocationIx, NamespaceIx};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, PeekedMap};
 
 pub use sharding::{Balance, Sharding};
 
@@ -101,12 +101,12 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ServiceVisitor<T> {
         Dist::deserialize(I64Deserializer::new(number)).map(ServiceSpec::All)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ServiceSpec<T>, A::Error> {
-        // This only peeks: the reader of scenarios returns the same key until its value is read.
-        let first_key = map.next_key::<String>()?;
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<ServiceSpec<T>, A::Error> {
+        let map = PeekedMap::new(map)?;
+        let is_distribution = map.first_key().is_some_and(Dist::<Duration>::has_key);
 
         let table = MapAccessDeserializer::new(map);
-        if first_key.is_some_and(|key| Dist::<Duration>::has_key(&key)) {
+        if is_distribution {
             Dist::deserialize(table).map(ServiceSpec::All)
         } else {
             T::deserialize(table).map(ServiceSpec::ByKind)

@@ -119,7 +119,12 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
                 skipped: self.skipped,
                 next: 0,
             }),
-            Value::Table(table) => visitor.visit_map(self.table_access(table)),
+            Value::Table(table) => {
+                let mut access = self.table_access(table);
+                visitor
+                    .visit_map(&mut access)
+                    .map_err(|error| access.locate_unknown_key(error))
+            }
         };
         result.map_err(|error| error.with_default_span(&self.node.span))
     }
@@ -246,6 +251,20 @@ struct TableAccess<'a> {
 }
 
 impl TableAccess<'_> {
+    /// Points an error at the current key if a `PeekedMap` replayed that key, which loses its span.
+    fn locate_unknown_key(&self, error: ReadError) -> ReadError {
+        let is_unknown = matches!(
+            error.kind(),
+            ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownChoice { .. }
+        );
+        if !is_unknown || !error.path().is_empty() || self.next >= self.table.len() {
+            return error;
+        }
+        error
+            .in_key(&self.table.entry_at(self.next).key_span)
+            .in_child(self.next)
+    }
+
     fn is_present(&self, index: usize) -> bool {
         !self.skipped.skips_child(index) && !self.table.entry_at(index).node.is_off()
     }
