@@ -235,7 +235,7 @@ impl Add for Duration {
     type Output = Duration;
 
     fn add(self, other: Duration) -> Duration {
-        Duration::from_nanos(self.0 + other.0)
+        Duration::from_nanos(self.0.saturating_add(other.0))
     }
 }
 
@@ -260,5 +260,16 @@ impl Sub for Duration {
     /// Returns zero if `other` is longer.
     fn sub(self, other: Duration) -> Duration {
         Duration(self.0.saturating_sub(other.0))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn time_until_never_adds_without_overflow() {
+        let forever = Time::NEVER.since(Time::ZERO);
+        assert_eq!(forever + forever + forever, Duration::MAX);
     }
 }
