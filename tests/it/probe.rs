@@ -245,7 +245,7 @@ const SHORT: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 fn probed_operations(folder: &Folder) -> Vec<Op> {
     let probed = folder.text("probe.csv");
     let mut rows = probed.lines();
-    let mut csv = format!("{},behind,overdue_ns,violations\n", rows.next().unwrap());
+    let mut csv = format!("{},behind,stale_by_ns,violations\n", rows.next().unwrap());
     for row in rows.filter(|row| !row.ends_with(",info,")) {
         csv += &format!("{row},,,\n");
     }

@@ -30,7 +30,7 @@ pub fn parse(csv: &[u8]) -> Vec<Op> {
     let mut lines = text.lines();
     assert_eq!(
         lines.next(),
-        Some("client,op,key,value,start_ns,end_ns,ok,version,behind,overdue_ns,violations")
+        Some("client,op,key,value,start_ns,end_ns,ok,version,behind,stale_by_ns,violations")
     );
     lines.filter_map(op).collect()
 }

@@ -34,7 +34,7 @@ pub struct ExportArgs {
     /// and linearizability
     #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]
     pub(crate) write_end: WriteEndArg,
-    /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by
+    /// Add the columns behind, stale_by_ns and broken (violated session guarantees), as computed by
     /// edgelag
     #[arg(long)]
     pub(crate) verdicts: bool,

@@ -159,7 +159,7 @@ impl Encoder<'_> {
             "version": read.version().number(),
             "newest": facts.newest.number(),
             "behind": facts.behind,
-            "overdue_ns": facts.overdue.as_nanos(),
+            "stale_by_ns": facts.overdue.as_nanos(),
             "cause": facts.cause.name(),
             "missed": {
                 "version": missed.record.version().number(),

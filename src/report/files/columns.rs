@@ -143,7 +143,7 @@ pub static TABLES: &[TableFile] = &[
             SCOPE_WITH_LOCATION,
             &column(
                 "measure",
-                "`overdue_s` (seconds since the first missed write) or `behind` (versions behind)",
+                "`stale_by_s` (seconds since the first missed write) or `behind` (versions behind)",
             ),
             &column("at_most", "Value of the measure"),
             &column(
@@ -335,7 +335,7 @@ pub static TABLES: &[TableFile] = &[
                 "behind",
                 "Versions behind; only with `--verdicts`, like the next columns",
             ),
-            &column("overdue_ns", "Nanoseconds since the first missed write"),
+            &column("stale_by_ns", "Nanoseconds since the first missed write"),
             &column(
                 "violations",
                 "Session guarantees that the operation violates",

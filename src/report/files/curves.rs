@@ -26,7 +26,7 @@ pub(super) fn latency(report: &Report) -> CsvTable {
 pub(super) fn staleness(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("staleness.csv");
     for curves in all_curves(report) {
-        for (measure, points) in [("overdue_s", &curves.overdue), ("behind", &curves.behind)] {
+        for (measure, points) in [("stale_by_s", &curves.overdue), ("behind", &curves.behind)] {
             for point in points {
                 let line = key_of(report, curves)
                     .plain(measure)

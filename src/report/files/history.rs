@@ -27,7 +27,7 @@ pub enum WriteEnd {
 pub enum HistoryColumns {
     /// Only what clients observe.
     Observed,
-    /// Also `behind`, `overdue_ns` and `violations`, with the verdicts of edgelag.
+    /// Also `behind`, `stale_by_ns` and `violations`, with the verdicts of edgelag.
     Checked,
 }
 

@@ -141,7 +141,7 @@ fn a_read_can_be_selected_by_its_properties() {
     };
 
     assert_eq!(same["pick"], "chosen");
-    for field in ["begun_ns", "overdue_ns", "missed", "story"] {
+    for field in ["begun_ns", "stale_by_ns", "missed", "story"] {
         assert_eq!(same[field], read[field]);
     }
 }

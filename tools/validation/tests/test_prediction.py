@@ -26,7 +26,7 @@ class Prediction(unittest.TestCase):
         checked = prediction.export(EDGELAG, scenario, settings, 3, "return", "--verdicts")
         rows = [row for row in checked if row["op"] == "read"]
         for read, row in zip(reads, rows, strict=True):
-            self.assertAlmostEqual(read.overdue or 0, int(row["overdue_ns"] or 0) / 1e9, places=8)
+            self.assertAlmostEqual(read.overdue or 0, int(row["stale_by_ns"] or 0) / 1e9, places=8)
             self.assertEqual(read.violated, frozenset(row["violations"].split()))
 
     def test_reads_are_checked_as_by_edgelag(self):

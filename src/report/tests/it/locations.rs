@@ -109,7 +109,7 @@ fn locations_add_up_to_the_total() {
             stale += sums.total;
         }
 
-        let overdue = tables.rows("staleness.csv", "measure", "overdue_s");
+        let overdue = tables.rows("staleness.csv", "measure", "stale_by_s");
         tried_overdue +=
             distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
 

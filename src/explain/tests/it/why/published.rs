@@ -51,7 +51,7 @@ fn check(why: &Why, history: &History) {
         assert_eq!(read.end, exported(&stated["ended_ns"]));
         assert_eq!(read.version, stated["version"].as_u64());
         assert_eq!(read.behind, stated["behind"].as_u64());
-        assert_eq!(read.overdue, stated["overdue_ns"].as_u64());
+        assert_eq!(read.overdue, stated["stale_by_ns"].as_u64());
 
         let earlier = writes
             .clone()
