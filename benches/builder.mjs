@@ -1,4 +1,4 @@
-// The time from a click in the builder to its first estimate, and to its final results.
+// Measures builder latency, from a click to the first estimate and to the final results.
 //
 //     EDGELAG=target/release/edgelag node benches/builder.mjs
 
@@ -18,7 +18,7 @@ const CLICKS = [
   ["Or a preset", "Workers KV"],
 ];
 
-/** In the page: the milliseconds from the last change of a control to each state. */
+/** Records how many ms after the last control change each state is reached. Runs in the page. */
 function watchStates() {
   const times = {};
   let start;
@@ -29,7 +29,7 @@ function watchStates() {
   return times;
 }
 
-test("the builder's response times", async (t) => {
+test("builder latency", async (t) => {
   const playground = await Playground.open(t);
   const times = await playground.page.evaluateHandle(watchStates);
 

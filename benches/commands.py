@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Measures the commands that people run, for the table in benches/README.md.
+"""Benchmarks typical edgelag commands for the table in benches/README.md.
 
     cargo build --release
     python3 benches/commands.py
-    python3 benches/commands.py --before PROGRAM
+    python3 benches/commands.py --before BINARY
 
-It prints the CPU seconds on one thread, as the median of RUNS runs (default 5). With `--before`, it
-runs another program in turn, and adds the ratio of the medians.
+Prints the median single-threaded CPU seconds over RUNS runs (default 5). `--before` interleaves
+runs of a baseline binary and adds the ratio between the two medians.
 
-Needs only the standard library, and os.wait4, which Windows lacks.
+Uses only the standard library. Doesn't run on Windows, which has no os.wait4.
 """
 
 import argparse
@@ -31,7 +31,7 @@ COMMANDS = [
     "run scenarios/policies-side-by-side.toml",
     "run scenarios/partition.toml",
     "run scenarios/bench/global-kv.toml",
-    # One preset of each kind: caches, a quorum, a primary, consensus.
+    # One preset per architecture: caching, quorum, primary-backup, and consensus.
     "run tools/cards/workloads/workers-kv.toml",
     "run tools/cards/workloads/cassandra-local-quorum.toml",
     "run tools/cards/workloads/postgres-async.toml",
@@ -44,10 +44,10 @@ class Usage(NamedTuple):
     megabytes: float
 
 
-def usage_of(program, command):
-    """User and system time of one run, and its peak memory. `command` is a list of arguments."""
+def measure_usage(binary, command):
+    """Measures one run's CPU time (user + system) and peak RSS. `command` is an argument list."""
     with tempfile.TemporaryDirectory() as out:
-        arguments = [program, *command, "--threads", "1", "--quiet", "--out", out]
+        arguments = [binary, *command, "--threads", "1", "--quiet", "--out", out]
         process = subprocess.Popen(
             arguments, cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
         )
@@ -59,16 +59,16 @@ def usage_of(program, command):
     return Usage(usage.ru_utime + usage.ru_stime, usage.ru_maxrss * unit / 1e6)
 
 
-def median_seconds(programs, command):
-    """The CPU time of a command with each program. They run in turn, so noise hits all alike."""
+def median_seconds(binaries, command):
+    """Returns each binary's median CPU time. Runs are interleaved to spread noise evenly."""
     rounds = []
     for _ in range(RUNS):
-        rounds.append([usage_of(program, command.split()).seconds for program in programs])
+        rounds.append([measure_usage(binary, command.split()).seconds for binary in binaries])
     return [statistics.median(seconds) for seconds in zip(*rounds)]
 
 
-def print_head(*headings):
-    """Begins a table in Markdown."""
+def print_header(*headings):
+    """Prints a Markdown table header."""
     print_row(*headings)
     print("|" + "---|" * len(headings), flush=True)
 
@@ -85,9 +85,9 @@ def main():
     options = parser.parse_args()
 
     if options.before:
-        print_head("command", "CPU s", "before", "ratio")
+        print_header("command", "CPU s", "before", "ratio")
     else:
-        print_head("command", "CPU s")
+        print_header("command", "CPU s")
 
     for command in COMMANDS:
         name = (

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Measures how time and memory grow along each axis of a scenario.
+"""Measures how CPU time and memory scale along each scenario axis, such as keys or request rate.
 
     cargo build --release
-    python3 benches/growth.py              all axes, in about three minutes and with 4 GB
-    python3 benches/growth.py keys rate    only these
+    python3 benches/growth.py              all axes (about three minutes and 4 GB)
+    python3 benches/growth.py keys rate    selected axes
 
-Each axis is doubled twice. An exponent of 1 means growth in proportion, and 0 no growth. The exit
-code is 1 if an exponent exceeds its limit. RUNS=3 takes the least of three runs, for a machine that
-does other work.
+The benchmark scales each axis by 4x and reports the growth exponent: 0 is constant and 1 is linear.
+It exits with code 1 if an exponent exceeds its limit. On a busy machine, set RUNS=3 to take the
+best of three runs.
 
-Needs only the standard library, and os.wait4, which Windows lacks.
+Uses only the standard library. Doesn't run on Windows, which has no os.wait4.
 """
 
 import math
@@ -20,22 +20,22 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-from commands import EDGELAG, Usage, print_head, print_row, usage_of
+from commands import EDGELAG, Usage, measure_usage, print_header, print_row
 
 RUNS = int(os.environ.get("RUNS", "1"))
-# The largest size of an axis, relative to the smallest.
+# Ratio between the largest and smallest size on each axis.
 FACTOR = 4
-# The limits of exponents. Neither is exact: timings vary, and tables grow in steps.
+# Growth exponent limits, with slack for timing noise and stepwise table resizing.
 LINEAR = 1.15
 CONSTANT = 0.15
-# How much longer a sampled run may take with ten times the rate or the keys.
+# Maximum slowdown for a sampled run with 10x the request rate or key count.
 SAMPLED_RATIO = 2
 
 
 def store(
     name="kv", cities=10, keys=10_000, rate=10_000, writes=0.01, ttl="1s", users=None, kind="write"
 ):
-    """A namespace with its clients. `rate` and `users` are totals over all cities."""
+    """Returns TOML for a namespace and its clients. `rate` and `users` are totals across cities."""
     sessions = f"sessions.users = {users // cities}" if users else ""
     cache = f'cache.edge.ttl = "{ttl}"' if ttl else ""
     return f"""
@@ -55,8 +55,8 @@ mix = {{ read = {1 - writes}, {kind} = {writes} }}
 """
 
 
-def head(cities=10, duration=20, trials=1, sample='sample = "off"'):
-    """The keys of a scenario that come before its tables."""
+def preamble(cities=10, duration=20, trials=1, sample='sample = "off"'):
+    """Returns a scenario's top-level TOML settings, which must precede any tables."""
     return f"""
 trials = {trials}
 duration = "{duration}s"
@@ -72,35 +72,35 @@ def cases(count):
 [sweep]
 "namespace.kv.cache.edge.ttl" = {{ from = "1s", to = "4s", steps = {count} }}
 """
-    return head(cities=2, duration=10, trials=2) + limit + store(cities=2, rate=10) + sweep
+    return preamble(cities=2, duration=10, trials=2) + limit + store(cities=2, rate=10) + sweep
 
 
 def namespaces(count):
     stores = (store(f"kv{number}", cities=2, keys=100, rate=10) for number in range(count))
-    return head(cities=2, duration=10, trials=2) + "".join(stores)
+    return preamble(cities=2, duration=10, trials=2) + "".join(stores)
 
 
 def planet(rate, keys):
-    """A day of a large service, which is sampled."""
+    """Builds a sampled scenario that covers one day of a planet-scale service."""
     traffic = store(cities=300, keys=keys, rate=rate, writes=0.0001, ttl="60s")
-    return head(cities=300, duration=86_400, trials=5, sample="") + traffic
+    return preamble(cities=300, duration=86_400, trials=5, sample="") + traffic
 
 
 def cities(count):
-    """Cities bring their traffic with them."""
-    return head(cities=count, trials=2) + store(cities=count, rate=500 * count)
+    """Builds a scenario with `count` cities and a fixed request rate per city."""
+    return preamble(cities=count, trials=2) + store(cities=count, rate=500 * count)
 
 
 def users(count):
-    """Users bring their traffic with them."""
-    return head() + store(keys=100, rate=5 * count, writes=0.05, ttl="5s", users=count)
+    """Builds a scenario with `count` users and a fixed request rate per user."""
+    return preamble() + store(keys=100, rate=5 * count, writes=0.05, ttl="5s", users=count)
 
 
 def write_rate(rate):
-    """Half of the operations are writes, and without caches every read meets them."""
+    """Builds a scenario with 50% writes and no caches, so every read reaches the replicas."""
     traffic = store(keys=100_000, rate=2 * rate, writes=0.5, ttl=None)
-    # A timeout couples reads and writes, so they are simulated in time order.
-    return head(duration=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
+    # The timeout couples reads to writes, which forces edgelag to simulate them in time order.
+    return preamble(duration=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
 
 
 class Axis(NamedTuple):
@@ -113,22 +113,25 @@ AXES = {
     "cases": Axis(2_500, cases),
     "namespaces": Axis(2_500, namespaces),
     "cities": Axis(75, cities),
-    "keys": Axis(25_000_000, lambda keys: head() + store(keys=keys, rate=100_000)),
+    "keys": Axis(25_000_000, lambda keys: preamble() + store(keys=keys, rate=100_000)),
     "users": Axis(5_000, users),
-    "duration": Axis(500, lambda seconds: head(duration=seconds) + store(kind="update"), CONSTANT),
-    # Without updates, writes run before reads. That is faster, but holds them all, up to a limit.
-    "duration-by-location": Axis(500, lambda seconds: head(duration=seconds) + store()),
-    "rate": Axis(200_000, lambda rate: head() + store(rate=rate)),
+    "duration": Axis(
+        500, lambda seconds: preamble(duration=seconds) + store(kind="update"), CONSTANT
+    ),
+    # Without updates, edgelag runs writes before reads. This is faster, but buffers the writes in
+    # memory, up to a limit.
+    "duration-by-location": Axis(500, lambda seconds: preamble(duration=seconds) + store()),
+    "rate": Axis(200_000, lambda rate: preamble() + store(rate=rate)),
     "write-rate": Axis(25_000, write_rate),
 }
 
 
 def measure(scenario):
-    """The least CPU time and the least peak memory of the runs of a scenario."""
-    with tempfile.TemporaryDirectory() as folder:
-        path = Path(folder) / "growth.toml"
+    """Runs a scenario RUNS times and returns the lowest CPU time and lowest peak memory."""
+    with tempfile.TemporaryDirectory() as directory:
+        path = Path(directory) / "growth.toml"
         path.write_text(scenario)
-        runs = [usage_of(EDGELAG, ["run", path]) for _ in range(RUNS)]
+        runs = [measure_usage(EDGELAG, ["run", path]) for _ in range(RUNS)]
     return Usage(min(run.seconds for run in runs), min(run.megabytes for run in runs))
 
 
@@ -137,7 +140,7 @@ def with_verdict(value, limit):
 
 
 def print_axis(name):
-    """Returns whether the axis is within its limits."""
+    """Benchmarks one axis and prints its row. Returns whether both exponents are within limits."""
     axis = AXES[name]
     largest = FACTOR * axis.smallest
     small = measure(axis.scenario(axis.smallest))
@@ -157,31 +160,31 @@ def print_axis(name):
 
 
 def print_planet():
-    """Returns whether the times are within their limit."""
-    usual = measure(planet(rate=10**6, keys=10**8))
-    faster = measure(planet(rate=10**7, keys=10**8))
-    # A namespace cannot have ten times as many keys.
+    """Benchmarks sampled runs and prints the slowdowns. Returns whether both are acceptable."""
+    baseline = measure(planet(rate=10**6, keys=10**8))
+    higher_rate = measure(planet(rate=10**7, keys=10**8))
+    # The baseline is already at the key count limit, so scale down instead of up.
     fewer_keys = measure(planet(rate=10**6, keys=10**7))
 
-    rate_ratio = faster.seconds / usual.seconds
-    keys_ratio = usual.seconds / fewer_keys.seconds
-    print(f"\nplanet, sampled: {usual.seconds:.1f} CPU s, {usual.megabytes:.0f} MB")
+    rate_ratio = higher_rate.seconds / baseline.seconds
+    keys_ratio = baseline.seconds / fewer_keys.seconds
+    print(f"\nplanet, sampled: {baseline.seconds:.1f} CPU s, {baseline.megabytes:.0f} MB")
     print(f"with ten times the rate: {with_verdict(rate_ratio, SAMPLED_RATIO)} times as long")
     print(f"beside a tenth of the keys: {with_verdict(keys_ratio, SAMPLED_RATIO)} times as long")
     return max(rate_ratio, keys_ratio) <= SAMPLED_RATIO
 
 
 def main():
-    known = [*AXES, "planet"]
-    names = sys.argv[1:] or known
-    if not set(names) <= set(known):
-        raise SystemExit(f"{__doc__}\nThe axes: {', '.join(known)}")
+    valid_names = [*AXES, "planet"]
+    names = sys.argv[1:] or valid_names
+    if not set(names) <= set(valid_names):
+        raise SystemExit(f"{__doc__}\nThe axes: {', '.join(valid_names)}")
 
-    print_head("axis", "size", "CPU s", "exponent", "MB", "exponent")
-    are_within = [print_axis(name) for name in AXES if name in names]
+    print_header("axis", "size", "CPU s", "exponent", "MB", "exponent")
+    checks = [print_axis(name) for name in AXES if name in names]
     if "planet" in names:
-        are_within.append(print_planet())
-    sys.exit(0 if all(are_within) else 1)
+        checks.append(print_planet())
+    sys.exit(0 if all(checks) else 1)
 
 
 if __name__ == "__main__":

@@ -1,19 +1,19 @@
 #!/usr/bin/env python3
-"""Measures edgelag beside other programs on the same work, and prints a table with the ratios.
+"""Benchmarks edgelag against other simulators on equivalent workloads and prints the speedups.
 
     cargo build --release
     python3 benches/peers.py              all comparisons, about ten minutes
-    python3 benches/peers.py pbs queue    only those whose names begin like this
+    python3 benches/peers.py pbs queue    only comparisons with these name prefixes
 
-Each comparison runs edgelag and its peer in turn, RUNS times (default 5; RUNS=3 python3 …), and
-takes medians. The figures are the CPU time of whole processes on one thread. For Python, the time
-to start and to import libraries is subtracted. For bounded caches, both sides also draw the keys:
-numpy for libcachesim, whose time for the replay alone stands in brackets. Traces need no drawing.
-Both programs also report a result of the simulation: if the results differ, the work was not the
-same, and the comparison fails.
+Each comparison alternates between edgelag and its peer RUNS times (an environment variable, default
+5) and reports medians. Timings are single-threaded process CPU time, minus Python's startup and
+imports. Bounded-cache timings include key generation on both sides. libcachesim relies on numpy for
+that, so its replay-only throughput appears in parentheses. Trace replays generate no keys.
 
-The peers are installed into target/peers. benches/peers/ contains their programs and the scenarios
-for edgelag.
+To verify that they did the same work, both sides report a simulated metric. The comparison fails if
+the values disagree.
+
+Peers are installed in target/peers. Their scripts and the matching scenarios are in benches/peers/.
 """
 
 import csv
@@ -29,14 +29,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from commands import EDGELAG, ROOT, RUNS, print_head, print_row
+from commands import EDGELAG, ROOT, RUNS, print_header, print_row
 
 WORK = ROOT / "benches/peers"
 PEERS = ROOT / "target/peers"
 PYTHON = PEERS / "bin/python"
 PACKAGES = ["libcachesim==0.3.5", "numpy>=2", "simpy==4.1.2"]
 
-# Numbers of operations. They match the scenarios.
+# Operation counts. Keep these in sync with the scenario files.
 CACHE_READS = 10_000_000
 TRACE_ROWS = 5_000_000
 PAIRS = 40_000_000
@@ -54,19 +54,19 @@ TRACE = PEERS / "trace.csv"
 class Comparison:
     name: str
     work: str
-    # Scenario and options for `edgelag run`, and its number of operations.
+    # The scenario, options, and operation count for `edgelag run`.
     scenario: str
     options: list[str]
     operations: int
-    # The peer: its library, program with arguments, and number of operations.
+    # The peer's library, script with arguments, and operation count.
     library: str
     program: list[str]
     peer_operations: int
-    # The figure that both programs report, and the accepted relative difference.
+    # The metric that both sides must agree on, within a relative tolerance.
     metric: str
     stat: str
     tolerance: float
-    # A program that draws the peer's input, if edgelag does the same during its run.
+    # The command that generates the peer's input. Set if edgelag's time includes the same work.
     drawing: list[str] | None = None
 
 
@@ -162,45 +162,45 @@ COMPARISONS = [
 
 
 class Run(NamedTuple):
-    """One run of either side. Costs are CPU seconds for each operation."""
+    """Measurements from one edgelag or peer run. Costs are in CPU seconds per operation."""
 
     result: float
     cost: float
-    # A part of `cost`.
-    cost_of_drawing: float = 0
+    # Input generation time, already included in `cost`.
+    generation_cost: float = 0
 
 
-class Finished(NamedTuple):
+class ProcessResult(NamedTuple):
     cpu_seconds: float
     output: str
 
 
 def main():
-    beginnings = tuple(sys.argv[1:]) or ""
-    chosen = [comparison for comparison in COMPARISONS if comparison.name.startswith(beginnings)]
-    if not chosen:
+    prefixes = tuple(sys.argv[1:]) or ""
+    comparisons = [comparison for comparison in COMPARISONS if comparison.name.startswith(prefixes)]
+    if not comparisons:
         names = [comparison.name for comparison in COMPARISONS]
         sys.exit(f"unknown comparison; there are: {', '.join(names)}")
     if not EDGELAG.exists():
         sys.exit(f"{EDGELAG} does not exist; build it first: cargo build --release")
 
     install()
-    draw()
+    generate_traces()
 
-    machine = f"{processor()}, {platform.system()}"
+    machine = f"{cpu_model()}, {platform.system()}"
     print(f"{machine}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n")
-    print_head("work", "edgelag, M/s", "peer, M/s", "ratio", "result: edgelag, peer")
+    print_header("work", "edgelag, M/s", "peer, M/s", "ratio", "result: edgelag, peer")
 
-    differing = []
-    for comparison in chosen:
+    mismatches = []
+    for comparison in comparisons:
         if not compare(comparison):
-            differing.append(comparison.name)
-    if differing:
-        sys.exit(f"\nThe results differ, so the work was not the same: {', '.join(differing)}")
+            mismatches.append(comparison.name)
+    if mismatches:
+        sys.exit(f"\nThe results differ, so the work was not the same: {', '.join(mismatches)}")
 
 
 def install():
-    """Installs the peers, unless they are there."""
+    """Installs the peer libraries in a virtual environment if they are missing."""
     imports = [PYTHON, "-c", "import libcachesim, numpy, simpy"]
     if PYTHON.exists() and subprocess.run(imports, capture_output=True).returncode == 0:
         return
@@ -211,15 +211,15 @@ def install():
         [sys.executable, "-m", "venv", PEERS],
         [PYTHON, "-m", "pip", "install", "-q", *PACKAGES],
     ):
-        done = subprocess.run(command, capture_output=True, text=True)
-        if done.returncode != 0:
+        process = subprocess.run(command, capture_output=True, text=True)
+        if process.returncode != 0:
             shutil.rmtree(PEERS, ignore_errors=True)
-            reason = (done.stderr or done.stdout).strip().splitlines()[-1:]
+            reason = (process.stderr or process.stdout).strip().splitlines()[-1:]
             sys.exit(f"The peers cannot be installed here: {' '.join(reason)}")
 
 
-def draw():
-    """Draws the keys that libcachesim reads, unless they are there."""
+def generate_traces():
+    """Generates any missing input traces for libcachesim."""
     for operations, file in ((CACHE_READS, KEYS), (TRACE_ROWS, TRACE)):
         if not file.exists():
             print(f"Drawing {file.relative_to(ROOT)} …", file=sys.stderr)
@@ -227,7 +227,7 @@ def draw():
 
 
 def compare(comparison):
-    """Prints a row of the table. Returns whether the results agree."""
+    """Runs a comparison and prints its table row. Returns whether the two results agree."""
     ours = []
     theirs = []
     for _ in range(RUNS):
@@ -236,8 +236,8 @@ def compare(comparison):
 
     peer_speed = speed(run.cost for run in theirs)
     if comparison.drawing:
-        peer_speed += f" ({speed(run.cost - run.cost_of_drawing for run in theirs)})"
-    ratio = statistics.median(peer.cost / own.cost for own, peer in zip(ours, theirs))
+        peer_speed += f" ({speed(run.cost - run.generation_cost for run in theirs)})"
+    ratio = statistics.median(peer.cost / run.cost for run, peer in zip(ours, theirs))
 
     result = ours[-1].result
     peer_result = theirs[-1].result
@@ -252,34 +252,34 @@ def compare(comparison):
 
 
 def speed(costs):
-    """Millions of operations in a CPU second, by the median of their costs."""
+    """Formats the median cost as throughput, in millions of operations per CPU second."""
     return f"{1e-6 / statistics.median(costs):.2f}"
 
 
 def run_edgelag(comparison):
     with tempfile.TemporaryDirectory() as out:
         options = ["--quiet", "--threads=1", f"--out={out}", *comparison.options]
-        finished = execute([EDGELAG, "run", ROOT / comparison.scenario, *options])
+        process = execute([EDGELAG, "run", ROOT / comparison.scenario, *options])
         with open(Path(out) / "summary.csv", newline="") as file:
             rows = list(csv.DictReader(file))
 
-    wanted = {"location": "*", "op": "read", "metric": comparison.metric, "stat": comparison.stat}
-    row = next(row for row in rows if wanted.items() <= row.items())
-    return Run(float(row["value"]), finished.cpu_seconds / comparison.operations)
+    filters = {"location": "*", "op": "read", "metric": comparison.metric, "stat": comparison.stat}
+    row = next(row for row in rows if filters.items() <= row.items())
+    return Run(float(row["value"]), process.cpu_seconds / comparison.operations)
 
 
 def run_peer(comparison):
-    # Without arguments, a program only starts and imports its libraries.
-    start = run_peer_program(comparison.program[0]).cpu_seconds
-    finished = run_peer_program(*comparison.program)
-    work = finished.cpu_seconds - start
+    # Measure startup overhead: with no arguments, a script imports its libraries and exits.
+    startup = run_peer_program(comparison.program[0]).cpu_seconds
+    process = run_peer_program(*comparison.program)
+    work = process.cpu_seconds - startup
 
     drawing = 0
     if comparison.drawing:
-        drawing = run_peer_program(*comparison.drawing).cpu_seconds - start
+        drawing = run_peer_program(*comparison.drawing).cpu_seconds - startup
 
     operations = comparison.peer_operations
-    return Run(float(finished.output), (work + drawing) / operations, drawing / operations)
+    return Run(float(process.output), (work + drawing) / operations, drawing / operations)
 
 
 def run_peer_program(name, *arguments):
@@ -287,7 +287,7 @@ def run_peer_program(name, *arguments):
 
 
 def execute(command):
-    """Runs a process to its end. Exits if it fails."""
+    """Runs `command` and returns its CPU time and stdout. Aborts the benchmark on failure."""
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     output = process.stdout.read()
     errors = process.stderr.read()
@@ -296,11 +296,10 @@ def execute(command):
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode != 0:
         sys.exit(f"{' '.join(map(str, command))} failed:\n{errors}")
-    return Finished(usage.ru_utime + usage.ru_stime, output)
+    return ProcessResult(usage.ru_utime + usage.ru_stime, output)
 
 
-def processor():
-    """The name of the processor."""
+def cpu_model():
     try:
         lines = Path("/proc/cpuinfo").read_text().splitlines()
         return next(line.split(": ")[1] for line in lines if line.startswith("model name"))

@@ -1,36 +1,36 @@
-"""The README's pictures of the report, light and dark. Taking them needs Chromium.
+"""Takes the README's light and dark report screenshots. Requires Chromium.
 
-Their pixels differ between versions of the browser. So a file beside them says which page they
-show.
+Rendering varies across browser versions, so comparing pixels can't detect an outdated screenshot.
+Instead, a sidecar file records the source page's hash.
 """
 
 import hashlib
 import subprocess
 
-# Just wide enough for the setup to fit next to the map. The picture ends below the request path.
+# Just wide enough to fit the setup beside the map, and cropped below the request path.
 WIDTH, HEIGHT = 1140, 760
-# The values of Chromium's setting `preferredColorScheme`.
+# Maps each file name to Chromium's `preferredColorScheme` value.
 SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
 FINGERPRINT = "report.sha256"
 
 
-def files(folder):
-    """The paths of the pictures."""
-    return [folder / name for name in SCHEMES]
+def files(directory):
+    """Returns the screenshot paths in `directory`."""
+    return [directory / name for name in SCHEMES]
 
 
 def fingerprint(page):
     return hashlib.sha256(page.read_bytes()).hexdigest() + "\n"
 
 
-def are_current(page, folder):
-    """Whether the pictures in the folder show this page."""
-    stored = folder / FINGERPRINT
-    return stored.exists() and stored.read_text() == fingerprint(page)
+def are_current(page, directory):
+    """Returns whether the screenshots in `directory` were taken from this version of `page`."""
+    hash_file = directory / FINGERPRINT
+    return hash_file.exists() and hash_file.read_text() == fingerprint(page)
 
 
-def take(page, folder):
-    """Replaces the pictures in the folder by new ones of this page."""
+def take(page, directory):
+    """Captures `page` in both color schemes, overwriting the screenshots in `directory`."""
     for name, scheme in SCHEMES.items():
         options = [
             "--headless",
@@ -39,7 +39,7 @@ def take(page, folder):
             "--force-device-scale-factor=1.5",
             f"--window-size={WIDTH},{HEIGHT}",
             f"--blink-settings=preferredColorScheme={scheme}",
-            f"--screenshot={folder / name}",
+            f"--screenshot={directory / name}",
         ]
         subprocess.run(["chromium", *options, page.as_uri()], check=True, capture_output=True)
-    (folder / FINGERPRINT).write_text(fingerprint(page))
+    (directory / FINGERPRINT).write_text(fingerprint(page))

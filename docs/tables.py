@@ -1,6 +1,6 @@
-"""Tables of the guide that compare edgelag with real systems and with published figures.
+"""Generates the guide's tables comparing edgelag with real systems and published results.
 
-`update.py` writes each of them after a comment `<!-- table: NAME -->`.
+`update.py` inserts each table after its `<!-- table: NAME -->` marker.
 """
 
 import csv
@@ -14,8 +14,8 @@ ROOT = Path(__file__).resolve().parent.parent
 SETUPS = ROOT / "tools/validation/setups"
 
 
-class PbsFigure(NamedTuple):
-    """A figure of the PBS paper: its row in summary.csv, and the unit of the published value."""
+class PbsMetric(NamedTuple):
+    """A metric from the PBS paper, with its summary.csv row key and the unit the paper uses."""
 
     op: str
     metric: str
@@ -23,23 +23,23 @@ class PbsFigure(NamedTuple):
     unit: str
 
 
-PBS_FIGURES = {
-    "fresh at commit": PbsFigure("read", "fresh_at_commit", "rate", "%"),
-    "t-visibility p99.9": PbsFigure("read", "t_visibility", "p99.9", "ms"),
-    "read latency p99.9": PbsFigure("read", "latency", "p99.9", "ms"),
-    "write latency p99.9": PbsFigure("write", "latency", "p99.9", "ms"),
+PBS_METRICS = {
+    "fresh at commit": PbsMetric("read", "fresh_at_commit", "rate", "%"),
+    "t-visibility p99.9": PbsMetric("read", "t_visibility", "p99.9", "ms"),
+    "read latency p99.9": PbsMetric("read", "latency", "p99.9", "ms"),
+    "write latency p99.9": PbsMetric("write", "latency", "p99.9", "ms"),
 }
-# From shares and seconds to these units.
+# Conversion factors from the fractions and seconds in summary.csv.
 FACTORS = {"%": 100, "ms": 1000}
-PBS_PLACES = {
+PBS_LOCATIONS = {
     "LNKD-SSD": "lnkd-ssd",
     "LNKD-DISK": "lnkd-disk",
     "YMMR": "ymmr",
     "WAN": "[wan-1,wan-2,wan-3]",
 }
-# A row of a card, and the rest of a metric that was too long for one line.
-CARD_FIGURE = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+%)$")
-# The rest of a metric, of an estimate, or of both.
+# Matches a preset card row: metric, published value, estimate, and deviation.
+CARD_ROW = re.compile(r"^ (\S.*?) {2,}(.+?) {2,}(.+?) {2,}(?:! )?([-+]?\d+%)$")
+# Matches the continuation line of a row whose metric or estimate wrapped.
 CARD_CONTINUATION = re.compile(r"^ (\S+(?: \S+)*)?(?: {10,}(\S+(?: \S+)*))?$")
 CARD_TITLE = re.compile(r"^([\w-]+): ")
 CARD_WORKLOAD = re.compile(r"^With (.+?):?$")
@@ -49,9 +49,9 @@ def with_unit(number, unit):
     return f"{number}{unit}" if unit in ("%", "/s") else f"{number} {unit}"
 
 
-def markdown(head, rows):
-    """A table in Markdown."""
-    lines = [head, ["---"] * len(head), *rows]
+def markdown(header, rows):
+    """Renders a Markdown table."""
+    lines = [header, ["---"] * len(header), *rows]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
 
@@ -61,7 +61,7 @@ def read_csv(path):
 
 
 class Validation:
-    """The results of `tools/validation/validate.py` for one arrangement."""
+    """Results from `tools/validation/validate.py` for one setup."""
 
     def __init__(self, comparison):
         self.scenario = (SETUPS / f"{comparison.parent.name}.toml").read_text()
@@ -69,21 +69,21 @@ class Validation:
         self.metrics = {row["metric"]: row for row in read_csv(comparison)}
 
     def predicted_and_measured(self, name):
-        """Both values of a metric with their units; empty if the arrangement does not have it."""
+        """Formats both values with units. Returns empty strings if this setup lacks the metric."""
         row = self.metrics.get(name)
         if row is None:
             return "", ""
         return with_unit(row["predicted"], row["unit"]), with_unit(row["measured"], row["unit"])
 
     def visibility(self):
-        """The difference between the curves of t-visibility, and that of random errors alone."""
+        """Formats the RMS t-visibility error, with the expected sampling noise in parentheses."""
         row = self.metrics.get("t-visibility, RMS difference")
         return f"{row['measured']}% ({row['predicted']}%)" if row else ""
 
     def known_differences(self):
-        """What the first lines of the scenario say about differences to the real system."""
-        found = re.search(r"^# Differences: (.*\n(?:#  .*\n)*)", self.scenario, re.M)
-        return re.sub(r"\n#\s+", " ", found[1]).strip() if found else ""
+        """Extracts the known differences from the real system listed in the scenario's header."""
+        match = re.search(r"^# Differences: (.*\n(?:#  .*\n)*)", self.scenario, re.M)
+        return re.sub(r"\n#\s+", " ", match[1]).strip() if match else ""
 
 
 def validations():
@@ -92,7 +92,7 @@ def validations():
 
 
 def real_systems():
-    """The results of `tools/validation/validate.py --all`."""
+    """Renders the results of `tools/validation/validate.py --all`, one row per setup."""
     rows = []
     for validation in validations():
         metrics = validation.metrics
@@ -109,7 +109,7 @@ def real_systems():
             ]
         )
 
-    head = [
+    header = [
         "setup",
         "stale reads: predicted",
         "measured",
@@ -119,21 +119,21 @@ def real_systems():
         "metrics that agree",
         "differences",
     ]
-    return markdown(head, rows)
+    return markdown(header, rows)
 
 
 def failovers():
-    """The lost writes and the times without answered writes among these results."""
-    return chosen_metrics("lost writes", "time without")
+    """Renders the validation results for lost writes and write downtime."""
+    return metrics_table("lost writes", "time without")
 
 
 def cache_traffic():
-    """The hit ratios and the requests to the origin among these results."""
-    return chosen_metrics("hit ratio", "origin requests")
+    """Renders the validation results for hit ratios and origin requests."""
+    return metrics_table("hit ratio", "origin requests")
 
 
 def capacity():
-    """The results of `tools/validation/capacity.py`."""
+    """Renders the results of `tools/validation/capacity.py`."""
     rows = []
     for path in sorted((ROOT / "results/validation/capacity").glob("*/comparison.csv")):
         for row in read_csv(path):
@@ -143,23 +143,23 @@ def capacity():
 
 
 def flows():
-    """The failed flows, their retries and the times that they needed among these results."""
-    return chosen_metrics("failed flows", "retries", "longest")
+    """Renders the validation results for flow failures, retries, and durations."""
+    return metrics_table("failed flows", "retries", "longest")
 
 
-def chosen_metrics(*beginnings):
-    """The metrics of all setups whose names have one of these beginnings."""
+def metrics_table(*prefixes):
+    """Renders a table of all validation metrics whose names start with one of `prefixes`."""
     rows = []
     for validation in validations():
         for name, row in validation.metrics.items():
-            if name.startswith(beginnings):
+            if name.startswith(prefixes):
                 values = validation.predicted_and_measured(name)
                 rows.append([validation.title, name, *values, row["verdict"].lower()])
     return markdown(["setup", "metric", "predicted", "measured", "verdict"], rows)
 
 
 def pbs():
-    """The figures of the PBS paper in `pbs.csv`, and those of `scenarios/pbs.toml`."""
+    """Renders the PBS paper's values (`pbs.csv`) next to the results of `scenarios/pbs.toml`."""
     simulated = {}
     for row in read_csv(ROOT / "target/guide/validation/results/pbs/summary.csv"):
         if row["location"] == "*":
@@ -167,24 +167,24 @@ def pbs():
 
     cells_by_quorum = {}
     for row in read_csv(ROOT / "docs/pbs.csv"):
-        figure = PBS_FIGURES[row["metric"]]
-        case = f"at={PBS_PLACES[row['fit']]} r={row['r']} w={row['w']}"
-        value = simulated[case, figure.op, figure.metric, figure.stat] * FACTORS[figure.unit]
+        spec = PBS_METRICS[row["metric"]]
+        case = f"at={PBS_LOCATIONS[row['fit']]} r={row['r']} w={row['w']}"
+        value = simulated[case, spec.op, spec.metric, spec.stat] * FACTORS[spec.unit]
         published = float(row["published"])
         deviation = round(100 * (value / published - 1))
 
         quorum = (row["fit"], row["r"], row["w"])
-        cells = cells_by_quorum.setdefault(quorum, dict.fromkeys(PBS_FIGURES, ""))
-        both = with_unit(f"{published:.4g} / {value:.4g}", figure.unit)
+        cells = cells_by_quorum.setdefault(quorum, dict.fromkeys(PBS_METRICS, ""))
+        both = with_unit(f"{published:.4g} / {value:.4g}", spec.unit)
         cells[row["metric"]] = f"{both} ({deviation:+}%)"
 
     rows = [[*quorum, *cells.values()] for quorum, cells in cells_by_quorum.items()]
-    return markdown(["fit", "R", "W", *PBS_FIGURES], rows)
+    return markdown(["fit", "R", "W", *PBS_METRICS], rows)
 
 
 @dataclass
-class CardFigure:
-    """A row on the card of a preset, as the card shows it."""
+class CardRow:
+    """One row of a preset card, with each cell's text as printed."""
 
     preset: str
     metric: str
@@ -193,8 +193,8 @@ class CardFigure:
     deviation: str
 
     def extend(self, metric, estimate):
-        """Adds the rest of its cells from the next line of the card."""
-        # Only names of regions are divided at spaces.
+        """Appends the text that wrapped onto the card's next line."""
+        # Only region names wrap at a space, so restore the space before a capital letter.
         if metric[:1].isupper():
             self.metric += " "
         self.metric += metric
@@ -208,22 +208,22 @@ class CardFigure:
 
 
 def presets():
-    """The figures on the cards of all presets."""
-    figures = []
+    """Renders the published and simulated values from every preset card."""
+    card_rows = []
     system = ""
     workload = ""
     for line in (ROOT / "results/presets/cards.txt").read_text().splitlines():
-        if row := CARD_FIGURE.match(line):
-            figures.append(CardFigure(f"`{system}`{workload}", *row.groups()))
+        if row := CARD_ROW.match(line):
+            card_rows.append(CardRow(f"`{system}`{workload}", *row.groups()))
         elif rest := CARD_CONTINUATION.match(line):
-            figures[-1].extend(*rest.groups(""))
+            card_rows[-1].extend(*rest.groups(""))
         elif title := CARD_TITLE.match(line):
             system = title[1]
             workload = ""
         elif heading := CARD_WORKLOAD.match(line):
             workload = " with " + heading[1].split(", which")[0]
 
-    rows = [figure.cells() for figure in figures]
+    rows = [card_row.cells() for card_row in card_rows]
     return markdown(["preset", "metric", "published", "edgelag", "deviation"], rows)
 
 

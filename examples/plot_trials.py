@@ -1,8 +1,8 @@
-"""Draws stale reads and read p99 by case: each trial, and the mean with its 95% CI.
+"""Plots each case's stale read rate and p99 read latency: all trials, the mean, and its 95% CI.
 
     python examples/plot_trials.py results/NAME/trials.csv cases.svg
 
-Needs pandas, scipy and matplotlib.
+Requires pandas, scipy, and matplotlib.
 """
 
 import sys
@@ -11,13 +11,13 @@ import matplotlib.pyplot as plt
 import pandas as pd
 from scipy import stats
 
-trials_file, picture_file = sys.argv[1:3]
+trials_file, chart_file = sys.argv[1:3]
 trials = pd.read_csv(trials_file).fillna({"case": ""})
 reads = trials.query("location == '*' and phase == '*' and op == 'read'")
 
 
 def draw(axes, metric, stat, scale, label):
-    """Draws one metric for all cases. `scale` converts it to the unit of the label."""
+    """Plots one metric for all cases. `scale` converts values to the unit in `label`."""
     rows = reads[(reads.metric == metric) & (reads.stat == stat)]
     values = rows.value * scale
     axes.plot(values, rows.case, ".", color="0.7")
@@ -32,4 +32,4 @@ figure, (left, right) = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="
 draw(left, "stale_rate", "rate", scale=100, label="stale reads (%)")
 draw(right, "latency", "p99", scale=1000, label="read p99 (ms)")
 left.invert_yaxis()
-figure.savefig(picture_file)
+figure.savefig(chart_file)

@@ -1,6 +1,6 @@
 """Plots the stale read rate by edge cache TTL.
 
-Needs `pip install . pandas matplotlib`.
+Install the dependencies with `pip install . pandas matplotlib`.
 """
 
 from pathlib import Path

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# The checks that .ci/run leaves out. Run them before a release, and when the model changes.
+# Runs the checks that .ci/run skips. Use it before a release and after changing the model.
 #
-#     tools/before-release.sh [ARGUMENTS OF CARGO FOR THE ENGINE FOR BROWSERS]
+#     tools/before-release.sh [CARGO ARGS FOR THE WASM BUILD]
 #
-# They take about two hours on two cores. They need root on a Debian machine, actionlint, mdBook,
-# cargo-fuzz and the Rust target wasm32-unknown-unknown. The first check that fails ends the script.
+# Takes about two hours on two cores and stops at the first failure. Requires root on Debian,
+# actionlint, mdBook, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -20,34 +20,34 @@ done
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 export EDGELAG=$target/release/edgelag
 
-# The workflows, and the published pages with the engine for browsers.
+# Lint the GitHub workflows and build the site, including the WebAssembly engine.
 step actionlint
 step tools/site.sh "$@"
 
-# Predictions against real stores. They come early, because a busy machine can make them fail.
+# Validate predictions against real stores. Do this early, since background load makes it flaky.
 step cargo test --release --workspace --all-features --no-run
 tools/validation/install.sh redis-server nginx-light postgresql
 step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
 step tools/validation/validate.py --edgelag "$EDGELAG" --short
 step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
 
-# All tests of Rust, with the long statistics and a Slurm cluster.
+# Run the full Rust suite, including the slow statistical tests and the Slurm tests.
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 step cargo test --release --workspace --all-features -- --include-ignored
 
-# The pages in Chromium, including one that runs the WebAssembly engine.
+# Test the pages in Chromium, including one that runs the WebAssembly engine.
 step npm test --prefix tests/browser
 step npm run before-release --prefix tests/browser
 
-# Dask, Ray, MPI and submitit; signals at random moments.
+# Test the Dask, Ray, MPI, and submitit integrations, then interrupt runs with randomly timed signals.
 step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
 step tools/interruptions.py 100 --edgelag "$EDGELAG"
 
-# Cloudflare's tools, in the versions for the Node.js in PATH. Those for Node.js 20 differ from later ones.
+# Test against Cloudflare's tools. Their versions depend on whether PATH has Node.js 20 or a later release.
 step tools/npm/test/integrations/run.sh "$EDGELAG"
 
-# Coverage-guided fuzzing: 15 minutes of one core for each reader of input.
+# Fuzz each input parser for 15 minutes on one core.
 step xargs -n 1 -P "$(nproc)" tools/fuzz/run.py 900 <<<"scenario trace measurements history"
 
 echo "all: $SECONDS s"

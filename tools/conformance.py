@@ -31,7 +31,7 @@ REGIONS = {
 }
 LAYOUTS = ["Shipped", *REGIONS, "5 nodes"]
 
-# Clients run in every region and here, so some of them outlive any fault.
+# An extra client location outside the replica regions, so some clients survive any fault.
 OUTSIDE_LOCATION = "YYZ"
 FAULT_SECONDS = 120
 # Failure detection takes 1 s, and requests in flight fail too.
@@ -78,7 +78,7 @@ class Preset:
 class Fault:
     kind: str
     region: str
-    # A region, or one of its nodes.
+    # The name of the region or node that fails.
     target: str
 
 
@@ -94,7 +94,7 @@ def read_preset(name):
 
 
 def place(preset, layout):
-    """Returns the scenario line that selects a layout, and the nodes that should result."""
+    """Returns the layout's `replicas` setting and the expected node count per region."""
     if layout == "Shipped":
         return "", preset.nodes
     if layout == "5 nodes":
@@ -264,12 +264,12 @@ def check_layout(edgelag, preset, layout):
     for fault in faults:
         run = simulate(edgelag, scenario(preset, layout, fault))
         if run.stdout:
-            found = list(violations(preset, nodes, fault, json.loads(run.stdout)["estimates"]))
+            messages = list(violations(preset, nodes, fault, json.loads(run.stdout)["estimates"]))
         else:
-            found = run.stderr.splitlines()[:1] or ["no output"]
-        if found:
+            messages = run.stderr.splitlines()[:1] or ["no output"]
+        if messages:
             situation = f"{fault.kind} at {fault.target}" if fault else "no fault"
-            failures.append(f"{preset.name}, {layout}, {situation}: {'; '.join(found)}")
+            failures.append(f"{preset.name}, {layout}, {situation}: {'; '.join(messages)}")
     return f"{len(faults) - len(failures)}/{len(faults)}", failures
 
 
@@ -297,7 +297,7 @@ def main():
         for preset, results in zip(presets, pool.map(check_preset, presets), strict=True):
             promises = [preset.promises[promise] for promise in PROMISES]
             matrix += table_row([f"`{preset.name}`", *promises, *(cell for cell, _ in results)])
-            failures += [failure for _, found in results for failure in found]
+            failures += [failure for _, messages in results for failure in messages]
 
     if failures:
         sys.exit("\n".join(failures))

@@ -1,8 +1,7 @@
 #!/bin/sh
-# Generates src/report/charts/fonts/Inter-*.otf: Inter 4.0 beta 7 (SIL Open Font License
-# 1.1, no reserved font name), reduced to ASCII, Latin-1 and the punctuation of
-# the charts. The results are committed; run this only to change the character
-# set.
+# Generates src/report/charts/fonts/Inter-*.otf by subsetting Inter 4.0 beta 7 (SIL Open Font
+# License 1.1, no reserved font name) to ASCII, Latin-1, and the symbols used in charts. The output
+# is checked in, so rerun this only to change the character set.
 #
 #   apt-get install fonts-inter && pip install fonttools==4.68.0
 #   tools/fonts.sh

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
-"""Interrupts `edgelag run` at random moments: directly, under `timeout`, from Python, from npm.
+"""Tests graceful shutdown by signaling `edgelag run` at random times.
 
-After each interruption, no process and no temporary file may be left, the exit code must name the
-signal, and all finished trials must be saved. Every second run is endless, so it has to obey the
-signal. The others are short, so that signals also arrive while results are computed and written;
-they are resumed, and must give the bytes of an undisturbed run.
+Runs are launched directly, under `timeout`, from Python, and from npm. An interrupted run must save
+all finished trials, report the signal in its exit code, and leak no processes or temporary files.
 
-It needs Linux, Node.js and `timeout`.
+Half the runs are effectively endless, so ignoring the signal fails the test. The rest are short, so
+signals also land while results are being computed and written. Resuming a short run must produce
+output byte-identical to an uninterrupted run.
+
+Requires Linux, Node.js, and `timeout`.
 """
 
 import argparse
@@ -23,7 +25,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 TOOLS = Path(__file__).resolve().parent
-WAYS = ["direct", "timeout", "python", "npm"]
+LAUNCHERS = ["direct", "timeout", "python", "npm"]
 SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 
 SCENARIO = """\
@@ -46,67 +48,66 @@ SHORT_TRIALS = 20
 ENDLESS_TRIALS = 20_000
 
 ARGUMENTS = ["run", "scenario.toml", "--out", "out", "--threads", "2"]
-# Python can swallow a KeyboardInterrupt while it imports modules, so the moments count from the
-# line that it prints.
+# Python can swallow a KeyboardInterrupt during imports, so the script prints a line once ready.
+# The signal delay starts then.
 PYTHON = "import edgelag; print(flush=True); edgelag.run('scenario.toml', out='out', threads=2)"
 
 JOURNAL = "trials.edgelag"
-# The bytes before the content of an entry. Its length is at the offset 8.
-ENTRY_HEAD = 32
-# Seconds after which a process counts as left behind. Stopping takes a tenth of a second on an idle
-# machine.
-PATIENCE = 15
+# Each journal entry starts with a header, which stores the payload length at offset 8.
+ENTRY_HEADER_BYTES = 32
+# A process still running after this long has leaked. Shutdown takes 0.1 s on an idle machine.
+SHUTDOWN_TIMEOUT_SECONDS = 15
 
 
 class Violation(Exception):
-    """An interruption has broken a promise."""
+    """A run violated a shutdown or resume guarantee."""
 
 
 @dataclass
 class Interruption:
-    way: str
+    launcher: str
     signal: signal.Signals
-    # A terminal signals the whole process group, `kill` only one process. `timeout` always does
-    # both.
+    # Whether to signal the process group, like a terminal, or a single process, like `kill`.
+    # `timeout` always does both.
     to_group: bool
-    # Seconds after the start.
-    moment: float
+    # Seconds from launch to the signal.
+    delay: float
     is_endless: bool
 
 
 class Run:
-    """One scenario in a folder of its own."""
+    """An `edgelag run` invocation with its own working directory."""
 
-    def __init__(self, program: Path, parent: str, trials: int):
-        self.program = program
-        self.folder = Path(tempfile.mkdtemp(dir=parent))
-        self.out = self.folder / "out"
-        (self.folder / "scenario.toml").write_text(SCENARIO.format(trials=trials))
+    def __init__(self, binary: Path, parent: str, trials: int):
+        self.binary = binary
+        self.directory = Path(tempfile.mkdtemp(dir=parent))
+        self.out = self.directory / "out"
+        (self.directory / "scenario.toml").write_text(SCENARIO.format(trials=trials))
 
-    def start(self, way: str, timeout: tuple[str, ...] = ("1h",)) -> subprocess.Popen:
-        """Starts it in a process group of its own. `timeout` has the arguments of that command."""
+    def start(self, launcher: str, timeout: tuple[str, ...] = ("1h",)) -> subprocess.Popen:
+        """Starts the run in a new process group. `timeout` holds the arguments for timeout(1)."""
         command = {
-            "direct": [self.program, *ARGUMENTS],
-            "timeout": ["timeout", "--preserve-status", *timeout, self.program, *ARGUMENTS],
+            "direct": [self.binary, *ARGUMENTS],
+            "timeout": ["timeout", "--preserve-status", *timeout, self.binary, *ARGUMENTS],
             "python": [sys.executable, "-B", "-c", PYTHON],
             "npm": ["node", TOOLS / "npm/bin/edgelag.js", *ARGUMENTS],
-        }[way]
+        }[launcher]
         environment = {
             **os.environ,
-            "EDGELAG_PROGRAM": str(self.program),
-            "EDGELAG_BINARY": str(self.program),
+            "EDGELAG_PROGRAM": str(self.binary),
+            "EDGELAG_BINARY": str(self.binary),
             "PYTHONPATH": str(TOOLS / "python"),
-            # All descendants inherit it, whatever their group or parent.
-            "INTERRUPTED_RUN": str(self.folder),
+            # Tags every descendant, even one that is reparented or changes process group.
+            "INTERRUPTED_RUN": str(self.directory),
         }
 
-        with open(self.folder / "messages", "w") as messages:
+        with open(self.directory / "messages", "w") as messages:
             process = subprocess.Popen(
                 command,
-                cwd=self.folder,
+                cwd=self.directory,
                 env=environment,
                 stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE if way == "python" else subprocess.DEVNULL,
+                stdout=subprocess.PIPE if launcher == "python" else subprocess.DEVNULL,
                 stderr=messages,
                 start_new_session=True,
             )
@@ -115,24 +116,24 @@ class Run:
                 process.stdout.readline()
         return process
 
-    def complete(self, way: str) -> float:
-        """Runs it to the end, and returns the seconds that this took."""
-        process = self.start(way)
-        begun = time.monotonic()
+    def complete(self, launcher: str) -> float:
+        """Runs to completion and returns the elapsed seconds."""
+        process = self.start(launcher)
+        start_time = time.monotonic()
         if process.wait() != 0:
             raise Violation(f"an undisturbed run ends with {process.returncode}")
-        return time.monotonic() - begun
+        return time.monotonic() - start_time
 
     def messages(self) -> str:
-        return (self.folder / "messages").read_text()
+        return (self.directory / "messages").read_text()
 
     def files(self) -> dict[str, bytes]:
         return {path.name: path.read_bytes() for path in self.out.glob("*")}
 
     def saved_trials(self) -> list[bytes]:
-        """The complete entries of the journal after its header.
+        """Returns the journal's trial entries, ignoring a truncated final entry.
 
-        src/cli/run/journal/entries.rs has the format.
+        See src/cli/run/journal/entries.rs for the format.
         """
         try:
             journal = (self.out / JOURNAL).read_bytes()
@@ -141,47 +142,51 @@ class Run:
 
         entries = []
         start = 0
-        while start + ENTRY_HEAD <= len(journal):
-            end = start + ENTRY_HEAD + int.from_bytes(journal[start + 8 : start + 16], "little")
+        while start + ENTRY_HEADER_BYTES <= len(journal):
+            end = (
+                start
+                + ENTRY_HEADER_BYTES
+                + int.from_bytes(journal[start + 8 : start + 16], "little")
+            )
             if end <= len(journal):
                 entries.append(journal[start:end])
             start = end
         return entries[1:]
 
     def processes(self) -> list[int]:
-        """The running processes that descend from it."""
-        mark = f"INTERRUPTED_RUN={self.folder}".encode()
-        found = []
+        """Returns the PIDs of this run's live processes, including descendants."""
+        marker = f"INTERRUPTED_RUN={self.directory}".encode()
+        pids = []
         for path in Path("/proc").glob("[0-9]*"):
-            # It may have ended, or belong to another user.
+            # The process may have exited or may belong to another user.
             with contextlib.suppress(OSError):
-                if mark in (path / "environ").read_bytes().split(b"\0"):
-                    found.append(int(path.name))
-        return found
+                if marker in (path / "environ").read_bytes().split(b"\0"):
+                    pids.append(int(path.name))
+        return pids
 
     def wait_for_processes(self) -> None:
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + SHUTDOWN_TIMEOUT_SECONDS
         while self.processes():
             if time.monotonic() > deadline:
                 raise Violation("a process keeps running")
             time.sleep(0.02)
 
     def kill(self) -> None:
-        for process in self.processes():
+        for pid in self.processes():
             with contextlib.suppress(ProcessLookupError):
-                os.kill(process, signal.SIGKILL)
+                os.kill(pid, signal.SIGKILL)
 
 
 def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> str:
-    """Interrupts the run, and returns the phase that the signal has hit.
+    """Interrupts the run, verifies its shutdown, and returns the phase when the signal arrived.
 
-    `expected` are the results of a short run.
+    `expected` holds the output files from an uninterrupted short run.
     """
-    timeout = (f"--signal={interruption.signal.name}", f"{interruption.moment:.4f}")
-    process = run.start(interruption.way, timeout)
-    time.sleep(interruption.moment)
+    timeout = (f"--signal={interruption.signal.name}", f"{interruption.delay:.4f}")
+    process = run.start(interruption.launcher, timeout)
+    time.sleep(interruption.delay)
     finished = run.saved_trials()
-    if interruption.way != "timeout":
+    if interruption.launcher != "timeout":
         send = os.killpg if interruption.to_group else os.kill
         send(process.pid, interruption.signal)
 
@@ -190,10 +195,9 @@ def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> s
     files = run.files()
     is_complete = files == expected
 
-    # A shell shows 128 plus the signal both for this exit code and for a process that the signal
-    # has ended.
-    names_signal = code in (128 + interruption.signal, -interruption.signal)
-    if not names_signal and not (code == 0 and is_complete):
+    # Accept exit code 128 + N or death by signal N. Shells report both the same launcher.
+    reports_signal = code in (128 + interruption.signal, -interruption.signal)
+    if not reports_signal and not (code == 0 and is_complete):
         raise Violation(f"the exit code is {code}")
     if is_complete:
         return "after the end"
@@ -205,9 +209,9 @@ def check(run: Run, interruption: Interruption, expected: dict[str, bytes]) -> s
     saved = run.saved_trials()
     if saved[: len(finished)] != finished:
         raise Violation(f"{len(finished)} trials had finished, but {len(saved)} are saved")
-    # The Python module raises an exception instead.
+    # The Python module raises an exception instead of printing this message.
     has_message = f"interrupted: {len(saved)} of" in run.messages()
-    if saved and not has_message and interruption.way != "python":
+    if saved and not has_message and interruption.launcher != "python":
         raise Violation(f"no message says that {len(saved)} trials are saved")
 
     if not saved:
@@ -226,24 +230,24 @@ def check_resumption(run: Run, saved: int, expected: dict[str, bytes]) -> None:
         raise Violation("the resumed run gives other results")
 
 
-def check_way(way: str, count: int, program: Path, chance: random.Random) -> int:
-    """Interrupts `count` runs, prints what happened, and returns the number of violations."""
+def check_launcher(launcher: str, count: int, binary: Path, rng: random.Random) -> int:
+    """Interrupts `count` runs, prints outcome counts, and returns the number of violations."""
     with tempfile.TemporaryDirectory(prefix="edgelag-interruptions-") as parent:
-        undisturbed = Run(program, parent, SHORT_TRIALS)
-        duration = undisturbed.complete(way)
-        expected = undisturbed.files()
+        baseline = Run(binary, parent, SHORT_TRIALS)
+        duration = baseline.complete(launcher)
+        expected = baseline.files()
 
         outcomes = collections.Counter()
         for number in range(count):
             interruption = Interruption(
-                way=way,
-                signal=chance.choice(SIGNALS),
-                to_group=chance.random() < 0.5,
-                # For `timeout`, 0 means never.
-                moment=0.001 + chance.random() * duration,
+                launcher=launcher,
+                signal=rng.choice(SIGNALS),
+                to_group=rng.random() < 0.5,
+                # Avoid 0, which disables `timeout`.
+                delay=0.001 + rng.random() * duration,
                 is_endless=number % 2 == 0,
             )
-            run = Run(program, parent, ENDLESS_TRIALS if interruption.is_endless else SHORT_TRIALS)
+            run = Run(binary, parent, ENDLESS_TRIALS if interruption.is_endless else SHORT_TRIALS)
             try:
                 outcomes[check(run, interruption, expected)] += 1
             except Violation as violation:
@@ -253,7 +257,7 @@ def check_way(way: str, count: int, program: Path, chance: random.Random) -> int
                 run.kill()
 
     counts = [f"{times} {outcome}" for outcome, times in sorted(outcomes.items())]
-    print(f"{way}: {', '.join(counts)}", flush=True)
+    print(f"{launcher}: {', '.join(counts)}", flush=True)
     return outcomes["violations"]
 
 
@@ -269,15 +273,15 @@ def main() -> int:
     )
     options = parser.parse_args()
 
-    # Children would inherit signals that a background job or `nohup` ignores. A handler is not
-    # inherited.
-    for number in (signal.SIGINT, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    # Background jobs and `nohup` ignore these signals, and children would inherit that. Install a
+    # handler instead, which exec resets to the default action.
+    for signum in (signal.SIGINT, signal.SIGHUP):
+        signal.signal(signum, signal.default_int_handler)
 
-    chance = random.Random()
+    rng = random.Random()
     violations = 0
-    for way in WAYS:
-        violations += check_way(way, options.count, options.edgelag.resolve(), chance)
+    for launcher in LAUNCHERS:
+        violations += check_launcher(launcher, options.count, options.edgelag.resolve(), rng)
     return 1 if violations else 0
 
 

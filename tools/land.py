@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates src/report/charts/map/land.json, the outline of the continents for maps.
+"""Generates src/report/charts/map/land.json, the coastlines for map charts.
 
     npm pack world-atlas@2.0.2 && tar xzf world-atlas-2.0.2.tgz
     python3 tools/land.py package/land-110m.json
@@ -8,11 +8,10 @@ Source: Natural Earth 1:110m land, version 4.1 (https://www.naturalearthdata.com
 as TopoJSON in the npm package `world-atlas` 2.0.2 (https://github.com/topojson/world-atlas, ISC
 license).
 
-Omits land south of 60° S, small islands, and the points that form the smallest triangles with their
-neighbors (Visvalingam and Whyatt, 1993). Each ring is a list of [longitude, latitude] in tenths of
-a degree.
+Drops small islands and land south of 60° S, then simplifies each ring (Visvalingam and Whyatt,
+1993). A ring is a list of [longitude, latitude] pairs in tenths of a degree.
 
-The same input gives the same bytes.
+The output is deterministic.
 """
 
 import heapq
@@ -22,18 +21,15 @@ import sys
 from pathlib import Path
 
 LAND = Path(__file__).resolve().parent.parent / "src/report/charts/map/land.json"
-# Minimum areas in square degrees: of a triangle, and of an island.
-LEAST_TRIANGLE = 0.09
-LEAST_ISLAND = 0.8
-LEAST_POINTS = 4
-SOUTH_END = -60
+# Areas are in square degrees.
+MIN_TRIANGLE_AREA = 0.09
+MIN_ISLAND_AREA = 0.8
+MIN_POINTS = 4
+MIN_LATITUDE = -60
 
 
-def decoded_arcs(topology):
-    """The arcs as lists of (longitude, latitude) in degrees.
-
-    The file has differences of integers.
-    """
+def decode_arcs(topology):
+    """Decodes TopoJSON's quantized, delta-encoded arcs into (longitude, latitude) in degrees."""
     scale_x, scale_y = topology["transform"]["scale"]
     shift_x, shift_y = topology["transform"]["translate"]
 
@@ -48,16 +44,16 @@ def decoded_arcs(topology):
 
 
 def rings(topology):
-    """All outer and inner rings of the land, each without its closing point."""
-    arcs = list(decoded_arcs(topology))
+    """Yields every exterior and interior land ring, without the duplicate closing point."""
+    arcs = list(decode_arcs(topology))
     for geometry in topology["objects"]["land"]["geometries"]:
         for polygon in geometry["arcs"]:
             for ring in polygon:
-                yield joined(arcs, ring)
+                yield join_arcs(arcs, ring)
 
 
-def joined(arcs, indices):
-    """The points of these arcs. The complement of an index means its arc in reverse."""
+def join_arcs(arcs, indices):
+    """Concatenates arcs into a ring. A negative index `~i` selects arc `i` in reverse."""
     points = []
     for index in indices:
         arc = arcs[index] if index >= 0 else arcs[~index][::-1]
@@ -66,12 +62,12 @@ def joined(arcs, indices):
 
 
 def edges(ring):
-    """Each point of a ring after the point before it."""
+    """Returns the ring's edges as (previous point, point) pairs, including the closing edge."""
     return zip(ring[-1:] + ring[:-1], ring)
 
 
-def unwrapped(ring):
-    """The ring with continuous longitudes, which may exceed 180°."""
+def unwrap_longitudes(ring):
+    """Removes longitude jumps at the antimeridian. The results may lie outside ±180°."""
     turns = 0
     points = []
     for (previous_lon, _), (lon, lat) in edges(ring):
@@ -83,26 +79,26 @@ def unwrapped(ring):
     return points
 
 
-def clipped(ring, is_inside, meridian):
-    """The part of a ring whose longitudes pass `is_inside(longitude, meridian)`.
+def clip(ring, is_inside, meridian):
+    """Clips a ring to the half-plane where `is_inside(longitude, meridian)` holds.
 
     Source: Sutherland and Hodgman, 1974.
     """
-    kept = []
+    points = []
     for (x0, y0), (x1, y1) in edges(ring):
         if is_inside(x0, meridian) != is_inside(x1, meridian):
-            kept.append((meridian, y0 + (y1 - y0) * (meridian - x0) / (x1 - x0)))
+            points.append((meridian, y0 + (y1 - y0) * (meridian - x0) / (x1 - x0)))
         if is_inside(x1, meridian):
-            kept.append((x1, y1))
-    return kept
+            points.append((x1, y1))
+    return points
 
 
 def split(ring):
     """Splits the ring at the antimeridian."""
-    ring = unwrapped(ring)
+    ring = unwrap_longitudes(ring)
     for turn in (-360, 0, 360):
-        piece = clipped(ring, operator.ge, -180 - turn)
-        piece = clipped(piece, operator.le, 180 - turn)
+        piece = clip(ring, operator.ge, -180 - turn)
+        piece = clip(piece, operator.le, 180 - turn)
         if piece:
             yield [(lon + turn, lat) for lon, lat in piece]
 
@@ -112,12 +108,16 @@ def triangle_area(a, b, c):
 
 
 def area(ring):
-    """By the shoelace formula."""
+    """Computes the ring's area with the shoelace formula."""
     return abs(sum(x0 * y1 - x1 * y0 for (x0, y0), (x1, y1) in edges(ring))) / 2
 
 
-def simplified(ring):
-    """Removes points whose triangles are below the minimum area, the smallest first."""
+def simplify(ring):
+    """Applies Visvalingam-Whyatt simplification to a ring.
+
+    Repeatedly drops the point that forms the smallest triangle with its neighbors, until reaching
+    `MIN_TRIANGLE_AREA` or `MIN_POINTS`.
+    """
     count = len(ring)
     before = [(index - 1) % count for index in range(count)]
     after = [(index + 1) % count for index in range(count)]
@@ -130,12 +130,12 @@ def simplified(ring):
     heapq.heapify(heap)
 
     removed = set()
-    while heap and count - len(removed) > LEAST_POINTS:
+    while heap and count - len(removed) > MIN_POINTS:
         smallest, index = heapq.heappop(heap)
         is_outdated = index in removed or smallest != areas[index]
         if is_outdated:
             continue
-        if smallest >= LEAST_TRIANGLE:
+        if smallest >= MIN_TRIANGLE_AREA:
             break
 
         removed.add(index)
@@ -149,8 +149,8 @@ def simplified(ring):
     return [point for index, point in enumerate(ring) if index not in removed]
 
 
-def is_shown(ring):
-    return max(lat for _, lat in ring) >= SOUTH_END and area(ring) >= LEAST_ISLAND
+def is_visible(ring):
+    return max(lat for _, lat in ring) >= MIN_LATITUDE and area(ring) >= MIN_ISLAND_AREA
 
 
 def main():
@@ -158,8 +158,8 @@ def main():
 
     outlines = []
     for ring in rings(topology):
-        for piece in filter(is_shown, split(ring)):
-            outlines.append([(round(lon * 10), round(lat * 10)) for lon, lat in simplified(piece)])
+        for piece in filter(is_visible, split(ring)):
+            outlines.append([(round(lon * 10), round(lat * 10)) for lon, lat in simplify(piece)])
 
     lines = ",\n".join(json.dumps(outline, separators=(",", ":")) for outline in outlines)
     text = f"[\n{lines}\n]\n"

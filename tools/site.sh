@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Builds the game, the playground with the lessons, and the guide as static pages for any web server.
+# Builds the game, playground, lessons, and guide as a static site.
 #
-#     tools/site.sh [ARGUMENTS OF CARGO FOR THE ENGINE]
+#     tools/site.sh [CARGO ARGS FOR THE WASM BUILD]
 #
 #     target/site/index.html         "Catch the old value"
 #     target/site/playground.html    the playground and the lessons
 #     target/site/guide/             the guide
 #
-# It needs mdBook, and the Rust target wasm32-unknown-unknown for the engine.
+# Requires mdBook and the wasm32-unknown-unknown Rust target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

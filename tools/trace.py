@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""Generates scenarios/trace-replay.csv, a small synthetic trace of one day.
+"""Generates scenarios/trace-replay.csv, a small synthetic one-day trace.
 
     python3 tools/trace.py > scenarios/trace-replay.csv
 
-Reads and writes of 400 documents in three cities. Traffic peaks at 20:00 local solar time and falls
-to a fifth of that at 08:00. The popularity of the i-th document is proportional to 1/i. Each
-document has a constant size. All data are random with a fixed seed, so the output is always the
-same.
+Clients in three cities read and write 400 documents. Traffic is diurnal: it peaks at 20:00 local
+solar time and drops to a fifth of the peak at 08:00. Popularity follows Zipf's law (weight 1/i at
+rank i), and a document's size never changes. A fixed seed makes the output reproducible.
 """
 
 import math
@@ -16,18 +15,18 @@ from typing import NamedTuple
 SEED = 20_261_126
 ROWS = 4_500
 DOCUMENTS = 400
-WRITES = 0.04
+WRITE_FRACTION = 0.04
 DAY = 86_400_000
 
 
 class City(NamedTuple):
     name: str
     longitude: float  # degrees east
-    weight: int  # of its traffic
+    weight: int  # relative traffic volume
 
 
 class Row(NamedTuple):
-    """A line of the trace. The fields are its columns."""
+    """A trace record. The field names double as the CSV header."""
 
     ts_ms: int
     city: str
@@ -39,8 +38,8 @@ class Row(NamedTuple):
 CITIES = [City("IAD", -77.5, 5), City("FRA", 8.5, 3), City("NRT", 140.4, 2)]
 
 
-def pick(rng, weights):
-    """A random index, weighted."""
+def weighted_index(rng, weights):
+    """Picks an index with probability proportional to its weight."""
     point = rng.random() * sum(weights)
     for position, weight in enumerate(weights):
         point -= weight
@@ -49,8 +48,8 @@ def pick(rng, weights):
     return len(weights) - 1
 
 
-def moment(rng, longitude):
-    """A random time of day in milliseconds (UTC), by rejection sampling."""
+def sample_time(rng, longitude):
+    """Draws a UTC time of day, in milliseconds, from the diurnal curve by rejection sampling."""
     while True:
         time = int(rng.random() * DAY)
         hour = time / 3_600_000 + longitude / 15
@@ -59,10 +58,11 @@ def moment(rng, longitude):
             return time
 
 
-def size(rng):
-    """A log-normal number of bytes with a median of 400, by the method of Box and Muller.
+def sample_size(rng):
+    """Draws a log-normal document size with a median of about 400 bytes.
 
-    Python promises the same numbers in all its versions only for `random`.
+    The Box-Muller transform is hand-rolled because only `random()` is guaranteed to be reproducible
+    across Python versions.
     """
     radius = math.sqrt(-2 * math.log(1 - rng.random()))
     angle = math.tau * rng.random()
@@ -72,14 +72,14 @@ def size(rng):
 def main():
     rng = random.Random(SEED)
     popularity = [1 / (rank + 1) for rank in range(DOCUMENTS)]
-    sizes = [size(rng) for _ in range(DOCUMENTS)]
+    sizes = [sample_size(rng) for _ in range(DOCUMENTS)]
 
     rows = []
     for _ in range(ROWS):
-        city = CITIES[pick(rng, [city.weight for city in CITIES])]
-        time = moment(rng, city.longitude)
-        document = pick(rng, popularity)
-        operation = "set" if rng.random() < WRITES else "get"
+        city = CITIES[weighted_index(rng, [city.weight for city in CITIES])]
+        time = sample_time(rng, city.longitude)
+        document = weighted_index(rng, popularity)
+        operation = "set" if rng.random() < WRITE_FRACTION else "get"
         rows.append(Row(time, city.name, operation, f"doc-{document}", sizes[document]))
     rows.sort(key=lambda row: row.ts_ms)
 

@@ -8,7 +8,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # .ci/run installs Chromium from Debian's packages, as root. Ubuntu has it only as a snap.
+    # Use Debian because .ci/run installs Chromium with apt, as root. Ubuntu only ships it as a snap.
     container: rust:1.95-bookworm
     timeout-minutes: 90
     steps:

@@ -1,5 +1,5 @@
-# Publishes the game, the playground and the guide with GitHub Pages.
-# In the settings of the repository, the source of Pages must be "GitHub Actions".
+# Deploys the game, playground, and guide to GitHub Pages.
+# Requires the Pages source to be set to "GitHub Actions" in the repository settings.
 name: Pages
 on:
   push:
@@ -7,7 +7,7 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
-# A deployment that has begun is finished; of those that wait, only the newest runs.
+# Let an in-progress deployment finish, then run only the newest queued one.
 concurrency:
   group: pages
   cancel-in-progress: false

@@ -1,4 +1,4 @@
-# Builds a wheel and a program for each system, and tries both. It publishes nothing.
+# Builds and smoke-tests a wheel and a binary for each platform. Doesn't publish them.
 name: Wheels
 on:
   push:
@@ -23,12 +23,12 @@ jobs:
     env:
       TARGET: ${{ matrix.target }}
     steps:
-      # Presets are compiled in, and results contain their hashes.
+      # CRLF conversion would change the embedded presets' hashes, which appear in results.
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with: { python-version: "3.10" }
-      # On Linux it builds in a container with an old C library, so that the program runs on old clusters.
+      # Linux builds use a manylinux container with an old glibc so that the binary runs on older clusters.
       - uses: PyO3/maturin-action@v1
         with:
           target: ${{ matrix.target }}

@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
-"""Counts how often edgelag's verdicts are right with default settings.
+"""Measures how often edgelag reaches the correct verdict with default settings.
 
     cargo build --release
     benches/audit/audit.py --seed 1 2 3 --count 9
     benches/audit/audit.py --seed 1 --show ttl:7
 
-It asks the random questions of questions.py, and reads only exit codes and JSON. It fails after any
-false pass, more than 1% false failures, or too few right answers or covering intervals.
+The audit runs random questions from questions.py as black-box tests, using only exit codes and JSON
+output. It fails on any false pass or error, over 1% false failures, under 95% correct verdicts, or
+under 92% confidence interval coverage.
 
-Needs only the standard library, and os.wait4, which Windows lacks.
+Uses only the standard library. Doesn't run on Windows, which has no os.wait4.
 """
 
 import argparse
@@ -30,7 +31,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
 OUTCOMES = ("right", "false pass", "false fail", "inconclusive", "error")
 MAX_FALSE_FAILURES, MIN_RIGHT, MIN_COVERAGE = 0.01, 0.95, 0.92
-# Some formulas neglect small effects, and percentiles come from histograms.
+# Relative tolerance for histogram bucketing and for small effects that some formulas ignore.
 FORMULA_ERROR = 0.002
 
 
@@ -39,20 +40,20 @@ class Result:
     family: str
     name: str
     outcome: str
-    # Whether the interval contains the true value; None without an interval.
+    # Whether the confidence interval contains the true value, or None if there is no interval.
     is_covered: bool | None
     cpu_seconds: float
     details: str
 
 
 def run(edgelag, question):
-    """Returns the exit code, the output and the CPU seconds of a run on one thread."""
-    with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile("w+") as output:
-        Path(folder, "question.toml").write_text(question.scenario)
+    """Runs a question on one thread. Returns (exit code, JSON or error output, CPU seconds)."""
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as output:
+        Path(directory, "question.toml").write_text(question.scenario)
         command = [edgelag, "run", "question.toml", "--format", "json", "--threads", "1"]
         with tempfile.TemporaryFile("w+") as errors:
             process = subprocess.Popen(
-                command + question.options(), cwd=folder, stdout=output, stderr=errors
+                command + question.options(), cwd=directory, stdout=output, stderr=errors
             )
             _, status, usage = os.wait4(process.pid, 0)
             code = process.returncode = os.waitstatus_to_exitcode(status)
@@ -61,42 +62,44 @@ def run(edgelag, question):
             return code, source.read(), usage.ru_utime + usage.ru_stime
 
 
-def outcome_of(question, code, results, checks):
-    """Judges the verdict. `checks` has the question's threshold for each case."""
+def grade(question, code, results, checks):
+    """Grades a verdict against the exact answer. `checks` holds one threshold result per case."""
     if code == 3:
         return "inconclusive"
 
-    right = question.right_choice()
+    expected = question.expected_choice()
     choice = 0 if code == 0 else -1
     if question.choices and code == 0:
         labels = [check["case"] for check in checks]
         choice = max(map(labels.index, results["chosen"]))
-        statuses = {it["status"] for it in results["thresholds"] if it["case"] == labels[right]}
-        # The right case was left open, and not rejected.
-        if choice < right and "inconclusive" in statuses and "fail" not in statuses:
+        statuses = {
+            row["status"] for row in results["thresholds"] if row["case"] == labels[expected]
+        }
+        # Choosing an earlier case isn't a false failure if the correct one was merely undecided.
+        if choice < expected and "inconclusive" in statuses and "fail" not in statuses:
             return "inconclusive"
 
-    if choice == right:
+    if choice == expected:
         return "right"
-    return "false pass" if choice > right else "false fail"
+    return "false pass" if choice > expected else "false fail"
 
 
-def ask(edgelag, seed, family, number):
+def evaluate(edgelag, seed, family, number):
     question = draw(family, seed, number)
     name = f"--seed {seed} --show {family}:{number}"
     code, output, cpu_seconds = run(edgelag, question)
     if code not in (0, 1, 3):
-        # It may refuse a question that is beyond its budget.
+        # edgelag is allowed to reject a run that would exceed its budget.
         outcome = "inconclusive" if "--effort" in output else "error"
         return Result(family, name, outcome, None, cpu_seconds, output.strip()[:200])
 
     results = json.loads(output)
-    checks = [it for it in results["thresholds"] if it["threshold"] == question.threshold()]
-    # A threshold has a check for each period, and for reads and writes. The worst one counts.
+    checks = [row for row in results["thresholds"] if row["threshold"] == question.threshold()]
+    # Thresholds are checked separately per period and operation type. Keep each case's worst check.
     worst = {}
-    for check in sorted(checks, key=lambda it: it["value"] or 0):
+    for check in sorted(checks, key=lambda row: row["value"] or 0):
         worst[check["case"]] = check
-    checks = [worst[label] for label in dict.fromkeys(it["case"] for it in checks)]
+    checks = [worst[label] for label in dict.fromkeys(row["case"] for row in checks)]
 
     truth = question.truth
     check = checks[question.truths().index(truth)]
@@ -107,11 +110,11 @@ def ask(edgelag, seed, family, number):
         is_covered = low <= truth * (1 + FORMULA_ERROR) and truth * (1 - FORMULA_ERROR) <= high
 
     details = f"{question.threshold()}, true {truth:.4g}, found {check['value']} ({low} to {high})"
-    outcome = outcome_of(question, code, results, checks)
+    outcome = grade(question, code, results, checks)
     return Result(family, name, outcome, is_covered, cpu_seconds, details)
 
 
-def share(results, outcome):
+def outcome_rate(results, outcome):
     return sum(result.outcome == outcome for result in results) / len(results)
 
 
@@ -127,22 +130,21 @@ def print_table(results):
     for family in [*dict.fromkeys(result.family for result in results), "all"]:
         rows = [result for result in results if family in (result.family, "all")]
         seconds = [row.cpu_seconds for row in rows]
-        cells = [len(rows), *(sum(row.outcome == it for row in rows) for it in OUTCOMES)]
+        cells = [len(rows), *(sum(row.outcome == outcome for row in rows) for outcome in OUTCOMES)]
         cells += [f"{coverage(rows):.1%}", f"{statistics.median(seconds):.1f} s"]
         p95 = sorted(seconds)[math.ceil(0.95 * len(seconds)) - 1]
         cells += [f"{p95:.1f} s", f"{max(seconds):.1f} s"]
         print(f"{family:9}" + "".join(f"{cell:>13}" for cell in cells))
 
 
-def shortcomings(results):
-    """The requirements that the results miss."""
+def unmet_requirements(results):
     requirements = {
-        "no false pass": share(results, "false pass") == 0,
-        "no error": share(results, "error") == 0,
+        "no false pass": outcome_rate(results, "false pass") == 0,
+        "no error": outcome_rate(results, "error") == 0,
         f"at most {MAX_FALSE_FAILURES:.0%} false failures": (
-            share(results, "false fail") <= MAX_FALSE_FAILURES
+            outcome_rate(results, "false fail") <= MAX_FALSE_FAILURES
         ),
-        f"at least {MIN_RIGHT:.0%} right": share(results, "right") >= MIN_RIGHT,
+        f"at least {MIN_RIGHT:.0%} right": outcome_rate(results, "right") >= MIN_RIGHT,
         f"a coverage of at least {MIN_COVERAGE:.0%}": coverage(results) >= MIN_COVERAGE,
     }
     return [text for text, is_met in requirements.items() if not is_met]
@@ -177,13 +179,13 @@ def main():
     ]
     results = []
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        for result in pool.map(lambda task: ask(arguments.edgelag, *task), tasks):
+        for result in pool.map(lambda task: evaluate(arguments.edgelag, *task), tasks):
             results.append(result)
             if result.outcome != "right" or result.is_covered is False:
                 print(f"{result.outcome}: {result.name}: {result.details}", flush=True)
 
     print_table(results)
-    if missed := shortcomings(results):
+    if missed := unmet_requirements(results):
         sys.exit(f"Not reached: {'; '.join(missed)}")
 
 

@@ -1,18 +1,19 @@
 #!/usr/bin/env python3
-"""Checks that presets and shipped scenarios keep to their budget, and prints Markdown tables.
+"""Checks presets and bundled scenarios against the CPU and memory budget. Prints Markdown tables.
 
     cargo build --release
     benches/audit/budget.py
     benches/audit/budget.py workers-kv quickstart
 
-Each preset runs its starter file at three workloads. Each cell has the CPU seconds per case on one
-thread. Defects are bold: a refusal, over twice the budget or 1 GB, and an inconclusive result. For
-presets, that includes thresholds at twice the reported values, as in length.py.
+Each preset's starter file runs under three workloads. Cells show single-threaded CPU seconds per
+case, with problems in bold: a rejected run, over twice the CPU budget, over 1 GB of memory, or an
+inconclusive verdict. As in length.py, presets must also decide thresholds set to twice the reported
+values.
 
-Each capacity task also runs as a search, and with a hundred times the traffic, keys, and machines.
-The key count stops at its limit of 100 million.
+Each capacity task also runs as a search, and again with 100x the traffic, machines, and keys (up to
+the limit of 100 million keys).
 
-With --why, it times `edgelag why` on the starter file and the shipped scenarios instead.
+Pass --why to time `edgelag why` on the starter file and the bundled scenarios instead.
 """
 
 import argparse
@@ -25,7 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from audit import ROOT, TARGET
-from length import budget_findings, open_thresholds, run, timed
+from length import budget_findings, run, timed, undecided_thresholds
 
 WORKLOADS = {
     "3 writes/day": {"reads": "500/s", "writes": "3/day"},
@@ -46,23 +47,23 @@ def describe(result):
 
     parts = [f"**{cost}**" for _, cost in budget_findings(result)]
     parts = parts or [f"{result.cpu_seconds / result.cases:.1f}"]
-    parts += [remark for words, remark in REMARKS.items() if words in result.summary]
+    parts += [remark for phrase, remark in REMARKS.items() if phrase in result.summary]
     if result.is_inconclusive:
         parts.append("**inconclusive**")
     return ", ".join(parts)
 
 
 def preset_row(arguments, preset):
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as directory:
         command = [arguments.edgelag, "new", "my.toml", "--on", preset.stem]
-        subprocess.run(command, cwd=folder, check=True, capture_output=True)
-        text = Path(folder, "my.toml").read_text()
+        subprocess.run(command, cwd=directory, check=True, capture_output=True)
+        text = Path(directory, "my.toml").read_text()
 
     cells = []
     for rates in WORKLOADS.values():
         options = [f"--set=client.users.{key}={rate}" for key, rate in rates.items()]
         result = run(arguments, text, *options)
-        if thresholds := open_thresholds(result, result):
+        if thresholds := undecided_thresholds(result, result):
             options += [f"--require={threshold}" for threshold in thresholds]
             result = run(arguments, text, *options)
         cells.append(describe(result))
@@ -75,18 +76,18 @@ def scenario_row(arguments, scenario):
 
 
 def task_row(arguments, task):
-    """Returns the total CPU seconds and the peak memory of each run."""
+    """Measures total CPU time and peak memory for a task as is, as a search, and at 100x scale."""
     [namespace] = tomllib.loads(task.read_text())["namespace"].values()
     keys = namespace["keys"]
     count = keys["count"] if isinstance(keys, dict) else keys
-    larger = [
+    scaled_settings = [
         "traffic=100x",
         f"keys.count={min(100 * count, MAX_KEYS)}",
         f"machines={100 * namespace.get('machines', 1)}",
     ]
 
     cells = []
-    for settings in (["minimize=off"], ["minimize=machines"], ["minimize=off", *larger]):
+    for settings in (["minimize=off"], ["minimize=machines"], ["minimize=off", *scaled_settings]):
         result = run(arguments, task, *(f"--set={setting}" for setting in settings))
         cost = f"{result.cpu_seconds:.1f} s, {result.peak_bytes / 1e6:.0f} MB"
         defect = result.error or (result.is_inconclusive and "inconclusive")
@@ -95,30 +96,30 @@ def task_row(arguments, task):
 
 
 def why_row(arguments, scenario):
-    """Returns the seconds until the story appears, and the cost of the whole command."""
+    """Measures `edgelag why`: time to first output, total CPU time, and peak memory."""
     with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(1) as pool:
-        folder = Path(name)
+        directory = Path(name)
         if scenario is None:
             scenario = "my.toml"
             subprocess.run(
-                [arguments.edgelag, "new", scenario], cwd=folder, check=True, capture_output=True
+                [arguments.edgelag, "new", scenario], cwd=directory, check=True, capture_output=True
             )
 
-        output = folder / "stdout"
+        output = directory / "stdout"
         output.touch()
         start = time.monotonic()
-        running = pool.submit(timed, arguments, folder, "why", scenario, "-o", "out")
-        while not running.done() and output.stat().st_size == 0:
+        future = pool.submit(timed, arguments, directory, "why", scenario, "-o", "out")
+        while not future.done() and output.stat().st_size == 0:
             time.sleep(0.02)
-        story = time.monotonic() - start
+        first_output = time.monotonic() - start
 
-        _, result = running.result()
+        _, result = future.result()
         cost = f"{result.cpu_seconds:.1f} s, {result.peak_bytes / 1e6:.0f} MB"
-        return [f"{story:.1f} s", f"**{result.error}**" if result.error else cost]
+        return [f"{first_output:.1f} s", f"**{result.error}**" if result.error else cost]
 
 
-def print_table(arguments, folder, columns, row):
-    files = sorted((ROOT / folder).glob("*.toml"), key=lambda file: file.stem)
+def print_table(arguments, directory, columns, row):
+    files = sorted((ROOT / directory).glob("*.toml"), key=lambda file: file.stem)
     files = [file for file in files if not arguments.names or file.stem in arguments.names]
 
     print(f"\n| {' | '.join(columns)} |\n{'|---' * len(columns)}|")

@@ -1,15 +1,15 @@
-"""Exact answers to the audit's questions. Times are in seconds, and rates are per second."""
+"""Analytical ground truth for the audits. Times are in seconds, and rates are per second."""
 
 import math
 
 
 def mean_survival(hazard, time):
-    """The mean of min(time, X), where X is exponential with the rate `hazard`."""
+    """Returns E[min(time, X)], where X is exponentially distributed with rate `hazard`."""
     return -math.expm1(-hazard * time) / hazard
 
 
 def quantile(tail, probability):
-    """The time at which the decreasing function `tail` falls to 1 - `probability`."""
+    """Solves tail(t) = 1 - `probability` by bisection. `tail` must be decreasing."""
     low, high = 1e-9, 1e9
     for _ in range(80):
         middle = math.sqrt(low * high)
@@ -18,23 +18,24 @@ def quantile(tail, probability):
 
 
 def stale_rate(reads, writes, ttl, loss=1.0):
-    """The stale-read rate of one key in one cache, by renewal-reward from fill to fill.
+    """Computes the stale-read rate for one key in one cache.
 
-    Each write sends a purge, which is lost with the probability `loss`.
+    Applies the renewal-reward theorem, with one cycle per cache fill. Every write sends a purge,
+    which is dropped with probability `loss`.
     """
     lifetime = ttl if loss == 1 else mean_survival(writes * (1 - loss), ttl)
     return reads * (lifetime - mean_survival(writes, ttl)) / (1 + reads * lifetime)
 
 
 def mmc_p99(servers, service, rate):
-    """The p99 of the response time of an M/M/c queue, from the Erlang C formula."""
+    """Computes the p99 response time of an M/M/c queue using the Erlang C formula."""
     offered = rate * service
     blocking = 1.0
     for count in range(1, servers + 1):
         blocking = offered * blocking / (count + offered * blocking)
     waiting = blocking / (1 - offered / servers * (1 - blocking))
 
-    # The rates of the service time and of the wait. The offset keeps them from being equal.
+    # Service and waiting times are exponential with rates a and b. The epsilon keeps b - a nonzero.
     a, b = 1 / service, (servers - offered + 1e-7) / service
 
     def tail(time):

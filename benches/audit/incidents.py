@@ -1,4 +1,4 @@
-"""Random scenarios in which an incident loads the machines to 60-200%, for sampled_vs_full.py."""
+"""Generates random incidents that drive utilization to 60-200%, for sampled_vs_full.py."""
 
 import random
 
@@ -8,7 +8,7 @@ KINDS = ("peak", "region", "replica", "cold", "flush", "slow", "partition", "dai
 
 
 def draw(seed, number, operations):
-    """Returns the kind of incident and a `Draft` with about this many operations per trial."""
+    """Returns the incident kind and a `Draft` with roughly `operations` operations per trial."""
     rng = random.Random(f"incidents {seed} {number}")
     kind = KINDS[number % len(KINDS)]
     length = rng.choice([4, 40, 40, 300])
@@ -25,8 +25,8 @@ def draw(seed, number, operations):
 
 def add_system(draft, kind):
     pick = draft.pick
-    # A day has so few requests per second that all other times must grow, too.
-    unit = 100 if kind == "daily" else 1
+    # Spreading the operations over a day gives a very low request rate, so scale up all times too.
+    time_scale = 100 if kind == "daily" else 1
 
     has_regions = kind in ("region", "replica", "partition") or draft.maybe(0.4)
     policies = [{"multi-primary": {}}, {"primary-backup": {}}, {"quorum": {"r": 1, "w": 2}}]
@@ -44,29 +44,29 @@ def add_system(draft, kind):
     if draft.maybe(0.4):
         draft.kv({"queue": pick([10, 100, 2_000])})
     if kind in ("cold", "flush") or draft.maybe(0.4):
-        draft.kv({"cache.edge.ttl": seconds(unit * pick([3, 10]))})
+        draft.kv({"cache.edge.ttl": seconds(time_scale * pick([3, 10]))})
 
     draft.users({"at": {"IAD": 3, "FRA": 2, "SIN": 1}, "reads": rate(draft.reads)})
     draft.users({"writes": rate(draft.writes), "write_keys.popularity": "uniform"})
-    draft.users({"timeout": seconds(unit * pick([1, 2]))})
-    draft.kv({"timeout": seconds(unit * 5)})
+    draft.users({"timeout": seconds(time_scale * pick([1, 2]))})
+    draft.kv({"timeout": seconds(time_scale * 5)})
     if draft.maybe(0.4):
-        draft.users({"retries": {"retries": pick([1, 3]), "backoff": seconds(unit * 0.2)}})
+        draft.users({"retries": {"retries": pick([1, 3]), "backoff": seconds(time_scale * 0.2)}})
 
     draft.settings["require"] = [
         f"read.error_rate < {pick([0.1, 1, 5])}%",
-        f"read.p99 < {unit * pick([100, 300, 500])}ms",
-        f"queue_wait.p99 < {unit * pick([5, 20, 100])}ms",
+        f"read.p99 < {time_scale * pick([100, 300, 500])}ms",
+        f"queue_wait.p99 < {time_scale * pick([5, 20, 100])}ms",
         "utilization < 90%",
     ]
 
 
 def add_local_quorum(draft):
-    """Replaces the store with three nodes in one region, whose queues move together."""
-    like_cassandra = {"reads_to": "nearest", "read_repair": "blocking", "hedge.quantile": 0.99}
-    draft.settings = {key: it for key, it in draft.settings.items() if ".replica" not in key}
+    """Replaces the store with a three-node, single-region quorum, which has correlated queues."""
+    cassandra_quorum = {"reads_to": "nearest", "read_repair": "blocking", "hedge.quantile": 0.99}
+    draft.settings = {key: value for key, value in draft.settings.items() if ".replica" not in key}
     draft.kv({"replicas.IAD": 3})
-    draft.kv({"replication.quorum": draft.pick([{"r": 1, "w": 1}, {}, like_cassandra])})
+    draft.kv({"replication.quorum": draft.pick([{"r": 1, "w": 1}, {}, cassandra_quorum])})
 
 
 def add_incident(draft, kind, start, length):

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Checks that results don't depend on the trial length, and that runs keep to their budget.
+"""Checks that trial length doesn't bias results and that runs stay within budget.
 
     cargo build --release
     benches/audit/length.py --seed 1 --count 200
     benches/audit/length.py --seed 1 --show 7
 
-Each random scenario combines three to five features, with delays from milliseconds to days. It runs
-once with default settings, and once with trials eight times as long. The audit fails if any metric
-differs by more than chance allows. It also lists refusals, runs over twice the budget or 1 GB, and
-runs that can't decide a threshold at twice the value of the long trials.
+Each random scenario mixes three to five features, with delays ranging from milliseconds to days.
+The audit runs it with default settings and with 8x longer trials, and fails on any statistically
+significant difference. It also reports runs that are rejected, use over twice the CPU budget or
+1 GB of memory, or can't decide a threshold set to twice the long run's value.
 """
 
 import argparse
@@ -30,15 +30,15 @@ MINUTE, HOUR, DAY = 60, 3_600, 86_400
 REGIONS = ["IAD", "FRA", "SIN"]
 MAX_CPU_SECONDS, MAX_BYTES = 40, 1e9
 
-# The metrics that get a threshold, with the unit in which results report them.
+# Metrics to set thresholds on, mapped to their units in the JSON output.
 THRESHOLD_UNITS = {"stale_rate": "", "flow_failures": "", "read.p99": "s"}
 
-# Planning ignores delays below 1% of a trial, and histogram buckets are about as wide.
+# Allows for the planner, which ignores delays under 1% of a trial, and for ~1% histogram buckets.
 RELATIVE_TOLERANCE = 0.02
 
 
 class Scenario:
-    """A random scenario, as a list of dotted TOML keys."""
+    """A random scenario, stored as TOML lines with dotted keys."""
 
     def __init__(self, seed, number):
         self.random = random.Random(f"{seed}:{number}")
@@ -66,7 +66,7 @@ class Scenario:
         return f"'{self.between(low, high):.4f}s'"
 
     def delay(self, low, high):
-        """Returns a constant or a distribution, whose typical value is in the range."""
+        """Returns TOML for a constant or random delay, typically `low` to `high` seconds."""
         time = self.time(low, high)
         exponential = f"{{ exponential.mean = {time} }}"
         lognormal = f"{{ lognormal = {{ median = {time}, sigma = 1 }} }}"
@@ -170,7 +170,7 @@ FEATURES = [cache, updates, retries, servers, flow, expiry, access, change_strea
 
 @dataclass
 class Run:
-    # By name. Empty if the run gave no result, in which case `error` says why.
+    # Keyed by metric name. Empty if the run failed; see `error`.
     metrics: dict
     duration: float
     error: str
@@ -182,12 +182,12 @@ class Run:
     cases: int = 1
 
 
-def timed(arguments, folder, *command):
-    """Runs edgelag on one thread. Returns its exit code, and a `Run` with its cost and error."""
-    with (folder / "stdout").open("w") as stdout, (folder / "stderr").open("w") as stderr:
+def timed(arguments, directory, *command):
+    """Runs edgelag on one thread. Returns the exit code and a `Run` with only usage and error."""
+    with (directory / "stdout").open("w") as stdout, (directory / "stderr").open("w") as stderr:
         process = subprocess.Popen(
             [arguments.edgelag, *command, "--threads", "1"],
-            cwd=folder,
+            cwd=directory,
             stdout=stdout,
             stderr=stderr,
         )
@@ -197,30 +197,30 @@ def timed(arguments, folder, *command):
 
     result = Run({}, 0, "", usage.ru_utime + usage.ru_stime, 1_024 * usage.ru_maxrss)
     if process.returncode not in (0, 1, 3):
-        lines = (folder / "stderr").read_text().splitlines()
+        lines = (directory / "stderr").read_text().splitlines()
         errors = [line for line in lines if "error" in line or "panicked" in line]
         result.error = errors[0] if errors else "timed out"
     return process.returncode, result
 
 
 def run(arguments, scenario, *options):
-    """Runs a scenario, given as text or as a `Path`."""
+    """Runs `scenario`, which is either TOML source or a `Path`, and parses the results."""
     with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
+        directory = Path(name)
         file = scenario
         if isinstance(scenario, str):
-            file = folder / "s.toml"
+            file = directory / "s.toml"
             file.write_text(scenario)
         command = ["run", file, "-o", "out", "--format", "json", *options]
-        code, result = timed(arguments, folder, *command)
+        code, result = timed(arguments, directory, *command)
         if result.error:
             return result
 
         result.is_inconclusive = code == 3
-        document = json.loads((folder / "stdout").read_text())
+        document = json.loads((directory / "stdout").read_text())
         result.summary = " ".join(document["summary"])
         result.metrics = {metric["metric"]: metric for metric in document["metrics"]}
-        manifest = json.loads((folder / "out/run.json").read_text())
+        manifest = json.loads((directory / "out/run.json").read_text())
         result.duration = manifest["cases"][0]["duration_s"]
         result.cases = len(manifest["cases"])
         result.is_sampled = "sample" in manifest["cases"][0]
@@ -228,7 +228,7 @@ def run(arguments, scenario, *options):
 
 
 def differ(short, long):
-    """Whether two intervals stay apart even at twice their width, which is over 4σ."""
+    """Tests whether two confidence intervals are disjoint even at double width (over 4σ apart)."""
     pair = (short, long)
     if any(metric[field] is None for metric in pair for field in ("value", "ci_lo", "ci_hi")):
         return False
@@ -240,8 +240,8 @@ def differ(short, long):
     return high["value"] - low["value"] > 2 * margins + RELATIVE_TOLERANCE * high["value"]
 
 
-def open_thresholds(short, long):
-    """Lists the thresholds at twice the long run's values that the short run hasn't decided yet."""
+def undecided_thresholds(short, long):
+    """Builds thresholds at twice `long`'s values, skipping any that `short` already passes."""
     thresholds = []
     for name, unit in THRESHOLD_UNITS.items():
         limit = 2 * (long.metrics.get(name, {}).get("value") or 0)
@@ -259,8 +259,8 @@ def budget_findings(result):
     return [("over budget", cost)]
 
 
-def examine(arguments, number):
-    """Returns the findings for one scenario, as pairs of a kind and details."""
+def audit_scenario(arguments, number):
+    """Audits one scenario and returns its findings as (kind, details) pairs."""
     text = Scenario(arguments.seed, number).text()
     short = run(arguments, text)
 
@@ -270,17 +270,17 @@ def examine(arguments, number):
 
     options = ["--duration", f"{8 * short.duration:.0f}s", "--trials", "4"]
     if short.is_sampled:
-        # An explicit duration could turn sampling off, which `sampled_vs_full.py` already covers.
+        # Keep sampling on despite the explicit duration. sampled_vs_full.py covers unsampled runs.
         options += ["--set", "sample=800000"]
     long = run(arguments, text, *options)
     if long.error:
         return [*findings, ("not compared", long.error)]
 
-    if thresholds := open_thresholds(short, long):
-        checked = run(arguments, text, *(f"--require={threshold}" for threshold in thresholds))
-        findings = findings or budget_findings(checked)
-        if checked.error or checked.is_inconclusive:
-            findings.append(("inconclusive", checked.error or ", ".join(thresholds)))
+    if thresholds := undecided_thresholds(short, long):
+        rerun = run(arguments, text, *(f"--require={threshold}" for threshold in thresholds))
+        findings = findings or budget_findings(rerun)
+        if rerun.error or rerun.is_inconclusive:
+            findings.append(("inconclusive", rerun.error or ", ".join(thresholds)))
 
     changes = [
         f"{name} {metric['value']:.4g} -> {long.metrics[name]['value']:.4g}"
@@ -310,7 +310,7 @@ def main():
         ["agrees", "differs", "not compared", "no result", "inconclusive", "over budget"], 0
     )
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = pool.map(lambda number: examine(arguments, number), numbers)
+        results = pool.map(lambda number: audit_scenario(arguments, number), numbers)
         for number, findings in zip(numbers, results, strict=True):
             for kind, details in findings:
                 counts[kind] += 1

@@ -1,8 +1,8 @@
-"""Random questions with exact answers.
+"""Generates random questions with known answers, so the audits can grade edgelag's verdicts.
 
-A question describes a system and a threshold, and leaves the design of the experiment to edgelag.
-Its limit is 0.5, 0.8, 1.25 or 2 times the true value, so none is a close call. Most networks have
-no delay, which makes the formulas exact.
+A question specifies only a system and a threshold, and edgelag has to design the experiment. To
+avoid close calls, the limit is 0.5, 0.8, 1.25, or 2 times the true value. Most questions use a
+zero-latency network so that the formulas are exact.
 """
 
 import json
@@ -21,17 +21,17 @@ NO_DELAY = 'network.rtt.constant = "0ms"'
 
 @dataclass
 class Question:
-    """Is `metric` below `limit`? With `choices`: which is the last one for which it is?"""
+    """A test of `metric < limit`. With `choices`, edgelag must find the last choice that passes."""
 
     scenario: str
     metric: str
-    # Formats a value of the metric.
+    # Formats a metric value with its unit.
     unit: callable
     truth: float
-    # The key that is varied, and the true value of the metric for each of its values.
+    # The setting to sweep, and the true metric value at each sweep point.
     key: str = ""
     choices: dict = field(default_factory=dict)
-    more_options: tuple = ()
+    extra_options: tuple = ()
     limit: float = 0.0
     seed: int = 1
 
@@ -39,7 +39,7 @@ class Question:
         return f"{self.metric} < {self.unit(self.limit)}"
 
     def options(self):
-        options = ["--seed", str(self.seed), "--require", self.threshold(), *self.more_options]
+        options = ["--seed", str(self.seed), "--require", self.threshold(), *self.extra_options]
         if self.choices:
             options += ["--vary", f"{self.key}={','.join(self.choices)}"]
         return options
@@ -47,14 +47,14 @@ class Question:
     def truths(self):
         return list(self.choices.values()) or [self.truth]
 
-    def right_choice(self):
-        """The index of the last case that passes; -1 if none does."""
+    def expected_choice(self):
+        """Returns the index of the last case that should pass, or -1 if all should fail."""
         passing = [index for index, truth in enumerate(self.truths()) if truth < self.limit]
         return max(passing, default=-1)
 
 
 def log_uniform(rng, low, high):
-    """A number with two significant digits."""
+    """Draws a log-uniform value, rounded to two significant digits."""
     return float(f"{math.exp(rng.uniform(math.log(low), math.log(high))):.2g}")
 
 
@@ -62,8 +62,8 @@ def decimal(number, places):
     return f"{number:.{places}f}".rstrip("0").rstrip(".")
 
 
-def percent(share):
-    return decimal(100 * share, 6) + "%"
+def percent(fraction):
+    return decimal(100 * fraction, 6) + "%"
 
 
 def time(seconds):
@@ -77,7 +77,7 @@ def rate(per_second):
 
 
 class Traffic:
-    """Poisson reads of Zipf keys in a few cities. All keys are written equally often."""
+    """A Poisson workload in a few cities, with Zipf-distributed reads and uniform writes."""
 
     def __init__(self, rng):
         self.reads = log_uniform(rng, 5 / DAY, 1e5)
@@ -88,7 +88,7 @@ class Traffic:
         self.key_writes = self.writes / self.keys
 
     def sum_over_keys(self, term):
-        """Sums `term` of each key's read rate in one city. Ranks within 2% share a term."""
+        """Sums `term(per-city read rate)` over all keys, bucketing popularity ranks within 2%."""
         groups, first = [], 1
         while first <= self.keys:
             last = min(self.keys, int(first * 1.02))
@@ -99,7 +99,9 @@ class Traffic:
         return sum(count * term(weight * scale) for count, weight in groups)
 
     def stale_rate(self, ttl, loss=1.0):
-        stale = self.sum_over_keys(lambda it: it * stale_rate(it, self.key_writes, ttl, loss))
+        stale = self.sum_over_keys(
+            lambda reads: reads * stale_rate(reads, self.key_writes, ttl, loss)
+        )
         return stale * self.cities / self.reads
 
     def fills(self, ttl):
@@ -120,70 +122,70 @@ write_keys.popularity = "uniform"
 """
 
 
-def cached(ttl, more=""):
-    return f'replicas = ["IAD"]\ncache.edge.ttl = "{time(ttl)}"\n{more}'.strip()
+def cached(ttl, extra=""):
+    return f'replicas = ["IAD"]\ncache.edge.ttl = "{time(ttl)}"\n{extra}'.strip()
 
 
 def purged(ttl, loss):
     return cached(ttl, f'cache.edge.purge = {{ by = "key", lease = true, loss = {loss:.6f} }}')
 
 
-# Each family returns a question, or None to be drawn again.
+# Question families. Each generator returns a question, or None to request a redraw.
 
 
 def ttl(rng):
-    """The stale-read rate behind a TTL."""
+    """Generates a question about the stale-read rate of a TTL cache."""
     traffic, ttl = Traffic(rng), log_uniform(rng, 1, DAY)
     return Question(traffic.scenario(cached(ttl)), "stale_rate", percent, traffic.stale_rate(ttl))
 
 
 def purge(rng):
-    """The same with purges, some of which are lost."""
+    """Generates a question about the stale-read rate of a TTL cache with lossy purges."""
     traffic, ttl, loss = Traffic(rng), log_uniform(rng, 1, DAY), log_uniform(rng, 1e-4, 0.1)
     truth = traffic.stale_rate(ttl, loss)
     return Question(traffic.scenario(purged(ttl, loss)), "stale_rate", percent, truth)
 
 
 def longest(rng):
-    """The longest staleness behind one TTL, two tiers, lost purges, or a lag with a maximum.
+    """Generates a max-staleness question for one TTL, two tiers, lossy purges, or bounded lag.
 
-    The top fifth of its range is reached at least about once a month.
+    Redraws until staleness comes within 20% of the maximum about once a month or more.
     """
     kind = rng.choice(["ttl", "tiers", "purge", "lag"])
     while True:
         traffic, truth = Traffic(rng), log_uniform(rng, 1, DAY)
         writes = traffic.key_writes
-        long_ones = traffic.fills(truth) / traffic.cities * -math.expm1(-writes * 0.2 * truth)
+        near_max_rate = traffic.fills(truth) / traffic.cities * -math.expm1(-writes * 0.2 * truth)
         store = cached(truth)
 
         if kind == "purge":
             loss = log_uniform(rng, 1e-4, 0.1)
-            long_ones *= loss * traffic.cities * math.exp(-writes * truth)
+            near_max_rate *= loss * traffic.cities * math.exp(-writes * truth)
             store = purged(truth, loss)
         elif kind == "tiers":
             upper = log_uniform(rng, truth, min(DAY, 10 * truth))
-            long_ones = late_fetches(traffic, truth, upper)
+            near_max_rate = late_fetches(traffic, truth, upper)
             store = cached(truth, f'cache.upper = {{ ttl = "{time(upper)}", at = ["IAD"] }}')
             truth += upper
         elif kind == "lag":
             truth = log_uniform(rng, 0.5, 120)
-            long_ones = traffic.writes * 0.0025 * math.exp(-writes * truth)
+            near_max_rate = traffic.writes * 0.0025 * math.exp(-writes * truth)
             store = lagging(truth)
 
-        if long_ones * MONTH >= 1:
+        if near_max_rate * MONTH >= 1:
             return Question(traffic.scenario(store), "staleness.max", time, truth)
 
 
 def late_fetches(traffic, edge_ttl, upper_ttl):
-    """The rate of upper entries that a write hits early in their life, and an edge fetches late."""
+    """Estimates the rate of upper-tier entries that go stale early and are fetched near expiry."""
 
-    def of_key(reads):
+    def key_rate(reads):
         fetches = (traffic.cities - 1) * reads / (1 + reads * edge_ttl)
         is_written = math.expm1(-traffic.key_writes * 0.1 * upper_ttl)
         is_fetched = math.expm1(-fetches * 0.1 * upper_ttl)
         return fetches / (1 + fetches * upper_ttl) * is_written * is_fetched
 
-    return traffic.sum_over_keys(of_key)
+    return traffic.sum_over_keys(key_rate)
 
 
 def lagging(max_lag):
@@ -194,10 +196,13 @@ def lagging(max_lag):
 
 
 def quorum(rng):
-    """At the commit, N - W replicas lack the write. A read is stale if it asks only such ones."""
+    """Generates a t-visibility question for a partial quorum.
+
+    At commit time, N - W replicas lack the write. A read is stale if it queries only those.
+    """
     traffic, mean = Traffic(rng), log_uniform(rng, 0.002, 0.5)
     n, r, w = rng.choice([(3, 1, 1), (3, 1, 2), (3, 2, 1), (5, 1, 3), (5, 2, 2)])
-    # The formula holds only if the writes of a key do not overlap.
+    # The formula assumes that writes to the same key never overlap.
     if traffic.key_writes * mean > 0.002:
         return None
 
@@ -238,29 +243,31 @@ reads = "{rate(self.rate_at(utilization))}"
 
 
 def queue(rng):
-    """The p99 of a queue."""
+    """Generates a question about the p99 latency of an M/M/c queue."""
     return Queue(rng).question_at(rng.uniform(0.2, 0.8))
 
 
 def capacity(rng):
-    """The highest safe load. The last one fails the threshold on utilization."""
+    """Generates a sweep for the highest safe load. The last point exceeds the utilization limit."""
     queue = Queue(rng)
     question = queue.question_at(0.8)
     question.key = "reads"
-    question.choices = {rate(queue.rate_at(it)): queue.p99_at(it) for it in (0.4, 0.6, 0.8)}
+    question.choices = {rate(queue.rate_at(load)): queue.p99_at(load) for load in (0.4, 0.6, 0.8)}
     question.choices[rate(queue.rate_at(0.98))] = math.inf
-    question.more_options = ("--require", "utilization < 90%", "--maximize", "throughput")
+    question.extra_options = ("--require", "utilization < 90%", "--maximize", "throughput")
     return question
 
 
 def asset(rng):
-    """A visit fails if its cached page was replaced more than `keep` ago."""
+    """Generates a version-skew question: visits fail on pages replaced more than `keep` ago."""
     ttl, cities = log_uniform(rng, 10, DAY), rng.choice([1, 3, 6])
     visits, deploys = log_uniform(rng, 5 / DAY, 1e4), log_uniform(rng, 1 / WEEK, 50 / DAY)
     keep = round(ttl * rng.choice([0.02, 0.1, 0.5]), 1)
 
-    each = visits / cities
-    truth = each * (ttl - keep - mean_survival(deploys, ttl - keep)) / (1 + each * ttl)
+    city_visits = visits / cities
+    truth = (
+        city_visits * (ttl - keep - mean_survival(deploys, ttl - keep)) / (1 + city_visits * ttl)
+    )
     scenario = f"""{NO_DELAY}
 
 [namespace.pages]
@@ -285,30 +292,30 @@ steps = [{{ read = "pages" }}, {{ read = "assets", keep = "{time(keep)}" }}]
 
 
 def cheapest(rng):
-    """The longest of three TTLs that passes. Each saves at least a fifth of the cost."""
+    """Generates a sweep for the longest passing TTL of three. Each step cuts cost at least 20%."""
     traffic, ttl = Traffic(rng), log_uniform(rng, 4, DAY / 4)
     ttls = (ttl / 4, ttl, ttl * 4)
-    if any(traffic.fills(4 * it) > 0.8 * traffic.fills(it) for it in ttls[:2]):
+    if any(traffic.fills(4 * choice) > 0.8 * traffic.fills(choice) for choice in ttls[:2]):
         return None
     if traffic.fills(ttl) * MONTH * 0.5e-6 < 0.1:
         return None
 
     scenario = traffic.scenario(cached(ttl, "price.origin_requests.each_million = 0.5"))
     question = Question(scenario, "stale_rate", percent, traffic.stale_rate(ttl), key="ttl")
-    question.choices = {time(it): traffic.stale_rate(it) for it in ttls}
-    question.more_options = ("--minimize", "cost")
+    question.choices = {time(choice): traffic.stale_rate(choice) for choice in ttls}
+    question.extra_options = ("--minimize", "cost")
     return question
 
 
 def fault(rng):
-    """A threshold that holds most of the time, but must also hold during a fault."""
+    """Generates a threshold that holds in normal operation but may be violated during a fault."""
     reads, length = log_uniform(rng, 0.1, 1e3), log_uniform(rng, 10, HOUR)
     if rng.random() < 0.5:
         metric, unit, truth = "error_rate", percent, log_uniform(rng, 0.005, 0.4)
         network, store = NO_DELAY, 'replicas = ["near"]'
         what = f'store-errors = {{ namespaces = ["kv"], share = {truth} }}'
     else:
-        # While the second replica is down, a majority needs the distant one.
+        # With `next` down, every majority has to include `far`.
         metric, unit, truth = "read.p99", time, log_uniform(rng, 0.02, 0.3)
         far = f'far = "{time(truth)}"'
         network = f'network.rtt.between = {{ near = {{ next = "1ms", {far} }}, next.{far} }}'
@@ -334,7 +341,10 @@ for = "{time(length)}"
 
 
 def bounded(rng):
-    """A full cache has its share of equally popular keys, whatever it evicts."""
+    """Generates a question about origin load behind a bounded cache.
+
+    With uniform popularity, a full cache's hit ratio is entries / keys under any eviction policy.
+    """
     keys, reads = round(log_uniform(rng, 100, 1e6)), log_uniform(rng, 0.01, 1e4)
     entries = round(keys * rng.uniform(0.1, 0.9))
     eviction = rng.choice(["lru", "fifo"])
@@ -353,7 +363,7 @@ reads = "{rate(reads)}"
 
 
 def expiring(rng):
-    """A read finds nothing if its key was not written within the time to expire."""
+    """Generates a not-found question: a key disappears `expires` seconds after its last write."""
     keys, expires = round(log_uniform(rng, 10, 1e5)), log_uniform(rng, 10, DAY)
     key_writes = rng.uniform(0.8, 4) / expires
     writes = float(f"{keys * key_writes:.3g}")
@@ -373,9 +383,9 @@ expires = "{time(expires)}"
 
 
 def preset(rng):
-    """Workers KV with a long TTL, against which its lags and its early refresh are negligible.
+    """Generates a Workers KV question with a TTL long enough to ignore lag and early refresh.
 
-    With readers in one city, both tiers expire together, and so act as one cache.
+    All readers are in one city, so both tiers expire together and behave like a single cache.
     """
     traffic, ttl = Traffic(rng), log_uniform(rng, 2 * HOUR, DAY)
     traffic.cities = 1
@@ -398,9 +408,9 @@ keys.popularity = "uniform"
 
 
 def lag(rng):
-    """A user misses their own write if the replica lags by more than they wait.
+    """Generates a read-your-writes question: a flow fails if replica lag exceeds the user's wait.
 
-    The lag has a heavy tail, so a few long stalls cause most failures.
+    The lag is heavy-tailed, so most failures come from a few long stalls.
     """
     median, sigma = log_uniform(rng, 0.005, 0.5), rng.choice([1, 1.5, 2])
     truth = log_uniform(rng, 0.001, 0.1)
@@ -434,7 +444,7 @@ FAMILIES = {
 
 
 def draw(family, seed, number):
-    """Draws again until somebody might ask the question: shares are from 0.01% to 45%."""
+    """Draws a question, rejecting close calls and unrealistic percentages (outside 0.01-45%)."""
     rng = random.Random(f"{seed}/{family}/{number}")
     while True:
         question = FAMILIES[family](rng)

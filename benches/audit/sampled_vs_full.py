@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares sampled runs with full runs of the same random scenarios.
+"""Detects sampling bias by running random scenarios with and without sampling.
 
     cargo build --release
     benches/audit/sampled_vs_full.py --seed 1 --count 200
@@ -8,18 +8,18 @@
     benches/audit/sampled_vs_full.py --incidents --seed 3 --count 150
     benches/audit/sampled_vs_full.py --incidents --seed 3 --count 30 --solve
 
-A metric differs if its two 95% intervals don't overlap and its values are more than 10% apart. A
-share is compared at its nearer end, so 99% and 98% differ. If that happens again with another seed,
-the disagreement is silent, and the benchmark fails. A sample may instead leave metrics out and call
-them inconclusive; the others must still agree.
+A metric differs if its 95% confidence intervals are disjoint and its values are over 10% apart.
+Fractions near 1 are compared by their complements, so 99% and 98% differ. A difference that
+reproduces with a second seed is a silent error and fails the audit. A sampled run may omit metrics
+as inconclusive, but the remaining metrics must still agree.
 
-With --incidents, every scenario has busy queues, an incident, and thresholds. No threshold may pass
-in one run and fail in the other, and differing metrics are only counted.
+With --incidents, every scenario has busy queues, an incident, and thresholds. The audit fails if a
+threshold passes in one run and fails in the other. Differing metrics are counted but tolerated.
 
-With --solve, the sample searches for the fewest machines. A full run must not fail with 2% more,
-nor pass with over 10% and over one machine fewer.
+With --solve, the sampled run searches for the minimum machine count. A full run must not fail with
+2% more machines, or pass after removing over 10% of them (at least two).
 
-Needs only the standard library.
+Uses only the standard library.
 """
 
 import argparse
@@ -35,15 +35,15 @@ from dataclasses import dataclass
 
 import incidents
 from audit import TARGET
-from traffic import SERVICE, draw, seconds, text_of
+from traffic import SERVICE, draw, render_settings, seconds
 
 SAMPLE, FULL_TRIALS, SAMPLED_TRIALS = 20_000, 4, 8
-# A tenth of the default sample, so that full runs stay affordable.
+# One tenth of the default sample size, to keep the matching full runs affordable.
 INCIDENT_SAMPLE = 60_000
 TOLERANCE = 0.1
-# Smaller differences of times are below what summaries print.
+# Ignore time differences too small to show up in a summary.
 MIN_SECONDS = 1e-4
-# The statistics that summaries and thresholds use. Maxima are only lower bounds in any run.
+# Statistics used by summaries and thresholds. Excludes maxima, which are only ever lower bounds.
 COMPARED = {
     "rate": """error_rate stale_rate hit_ratio origin_requests throughput lost_writes lost_updates
         flow_failures polls utilization queue_rejections not_found""",
@@ -53,7 +53,7 @@ COMPARED = {
     "per_incident": "longest_outage failed_requests lost_writes",
     "per_month": "cost",
 }
-OF_SERVERS = ("utilization", "queue_wait", "queue_rejections")
+SERVER_METRICS = ("utilization", "queue_wait", "queue_rejections")
 OUTCOMES = ("agrees", "inconclusive", "not sampled", "SILENT", "OPPOSITE", "ERROR")
 DEFECTS = OUTCOMES[3:]
 
@@ -73,49 +73,51 @@ class Result:
 
 def run(edgelag, settings):
     command = [edgelag, "run", "-", "--threads", "1", "--format", "json", "--no-progress"]
-    with tempfile.TemporaryDirectory() as folder:
-        done = subprocess.run(
+    with tempfile.TemporaryDirectory() as directory:
+        process = subprocess.run(
             command,
-            input=text_of(settings),
-            cwd=folder,
+            input=render_settings(settings),
+            cwd=directory,
             text=True,
             capture_output=True,
             check=False,
         )
-    if done.returncode not in (0, 1, 3):
-        raise RunError(done.stderr[done.stderr.find("error") :].split("\n")[0])
-    return json.loads(done.stdout)
+    if process.returncode not in (0, 1, 3):
+        raise RunError(process.stderr[process.stderr.find("error") :].split("\n")[0])
+    return json.loads(process.stdout)
 
 
-def settings_of(arguments, draft):
-    """Scales the service times so that the busiest servers have their utilization."""
+def calibrated_settings(arguments, draft):
+    """Returns settings with service times scaled so the busiest server hits `draft.utilization`."""
     settings = draft.settings
     if draft.utilization is None:
         return settings
 
-    idle = {key: "1us" if it == SERVICE else it for key, it in settings.items()}
-    idle = {key: it for key, it in idle.items() if not key.endswith("queue")} | {"trials": 1}
+    idle = {key: "1us" if value == SERVICE else value for key, value in settings.items()}
+    idle = {key: value for key, value in idle.items() if not key.endswith("queue")} | {"trials": 1}
     if arguments.incidents:
         pilot = run(arguments.edgelag, idle | {"sample": INCIDENT_SAMPLE})
     else:
-        calm = {key: it for key, it in idle.items() if not key.startswith(("peak.", "fault."))}
-        pilot = run(arguments.edgelag, calm | {"duration": "2s", "sample": "off"})
+        baseline = {
+            key: value for key, value in idle.items() if not key.startswith(("peak.", "fault."))
+        }
+        pilot = run(arguments.edgelag, baseline | {"duration": "2s", "sample": "off"})
 
-    loads = [it["value"] for it in pilot["estimates"] if it["metric"] == "utilization"]
+    loads = [row["value"] for row in pilot["estimates"] if row["metric"] == "utilization"]
     service = seconds(1e-6 * draft.utilization / max(loads))
-    return {key: service if it == SERVICE else it for key, it in settings.items()}
+    return {key: service if value == SERVICE else value for key, value in settings.items()}
 
 
 def estimates(results):
-    """The compared estimates, by name."""
-    found = {}
+    """Returns the estimates to compare, keyed by name."""
+    rows = {}
     for row in results["estimates"]:
-        is_main = row["location"] == "*" or row["metric"] in OF_SERVERS
+        is_main = row["location"] == "*" or row["metric"] in SERVER_METRICS
         is_compared = row["metric"] in COMPARED.get(row["stat"], "").split()
         if is_main and is_compared and isinstance(row["value"], int | float):
             parts = (row[key] for key in ("namespace", "location", "op", "metric", "stat", "phase"))
-            found[" ".join(part for part in parts if part != "*")] = row
-    return found
+            rows[" ".join(part for part in parts if part != "*")] = row
+    return rows
 
 
 def interval(row):
@@ -123,30 +125,30 @@ def interval(row):
     return -math.inf if low is None else low, high if isinstance(high, int | float) else math.inf
 
 
-def says(results, words):
-    return any(words in line for line in results["summary"])
+def summary_contains(results, phrase):
+    return any(phrase in line for line in results["summary"])
 
 
 def differences(full, sampled):
-    """The estimates that differ, by their name and the direction of the difference."""
-    found = {}
-    if says(sampled, "overload") and not says(full, "overload"):
-        found["overloaded", True] = "only the sample is overloaded"
+    """Describes each estimate that differs, keyed by (name, whether the sample is higher)."""
+    diffs = {}
+    if summary_contains(sampled, "overload") and not summary_contains(full, "overload"):
+        diffs["overloaded", True] = "only the sample is overloaded"
 
-    others = estimates(sampled)
+    sampled_rows = estimates(sampled)
     for name, row in estimates(full).items():
-        if name not in others:
+        if name not in sampled_rows:
             continue
 
-        (low, high), (other_low, other_high) = interval(row), interval(others[name])
-        value, other = row["value"], others[name]["value"]
+        (low, high), (other_low, other_high) = interval(row), interval(sampled_rows[name])
+        value, other = row["value"], sampled_rows[name]["value"]
         scale = max(value, other)
         if row["unit"] == "1" and scale <= 1 and row["metric"] != "utilization":
             scale = min(scale, 1 - min(value, other))
-        least = max(TOLERANCE * scale, MIN_SECONDS if row["unit"] == "s" else 0)
-        if (other_low > high or other_high < low) and abs(value - other) > least:
-            found[name, other > value] = f"{name}: full {value:.4g}, sampled {other:.4g}"
-    return found
+        tolerance = max(TOLERANCE * scale, MIN_SECONDS if row["unit"] == "s" else 0)
+        if (other_low > high or other_high < low) and abs(value - other) > tolerance:
+            diffs[name, other > value] = f"{name}: full {value:.4g}, sampled {other:.4g}"
+    return diffs
 
 
 def opposite_verdicts(full, sampled):
@@ -171,7 +173,7 @@ def compare(arguments, family, settings):
     if not sampled.get("sample"):
         return Result(family, "not sampled")
 
-    outcome = "inconclusive" if says(sampled, "a sample can't reproduce") else "agrees"
+    outcome = "inconclusive" if summary_contains(sampled, "a sample can't reproduce") else "agrees"
     if outcome == "inconclusive" and not sampled["estimates"]:
         return Result(family, outcome)
 
@@ -192,7 +194,7 @@ def compare(arguments, family, settings):
 
 
 def compare_solutions(arguments, family, settings):
-    # Faults cause errors and latency that no capacity removes, so only the queues are judged.
+    # Check only queue thresholds. Adding machines can't fix the errors and latency from a fault.
     thresholds = [text for text in settings["require"] if text.startswith("queue_wait")]
     if "namespace.kv.queue" in settings:
         thresholds.append("queue_rejections < 1%")
@@ -217,20 +219,20 @@ def compare_solutions(arguments, family, settings):
 
 
 def scenario(arguments, number):
-    """Returns the family and the settings of a sampled scenario."""
+    """Generates scenario `number` with sampling enabled. Returns (family, settings)."""
     source, sample = (incidents.draw, INCIDENT_SAMPLE) if arguments.incidents else (draw, SAMPLE)
     family, draft = source(arguments.seed, number, arguments.ratio * sample)
-    return family, settings_of(arguments, draft) | {"sample": sample}
+    return family, calibrated_settings(arguments, draft) | {"sample": sample}
 
 
-def judge(arguments, number):
+def evaluate(arguments, number):
     family = "unknown"
     try:
         family, settings = scenario(arguments, number)
         return (compare_solutions if arguments.solve else compare)(arguments, family, settings)
     except RunError as error:
-        is_refusal = "cannot be sampled" in str(error)
-        return Result(family, "not sampled" if is_refusal else "ERROR", str(error))
+        is_rejected = "cannot be sampled" in str(error)
+        return Result(family, "not sampled" if is_rejected else "ERROR", str(error))
 
 
 def print_table(results):
@@ -261,12 +263,12 @@ def parse_arguments():
 def main():
     arguments = parse_arguments()
     if arguments.show is not None:
-        print(text_of(scenario(arguments, arguments.show)[1]))
+        print(render_settings(scenario(arguments, arguments.show)[1]))
         return
 
     results = []
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        for result in pool.map(lambda number: judge(arguments, number), range(arguments.count)):
+        for result in pool.map(lambda number: evaluate(arguments, number), range(arguments.count)):
             if result.outcome in DEFECTS:
                 print(f"{result.outcome}: --show {len(results)}: {result.details}", flush=True)
             results.append(result)

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Compares the values that searches find with exact ones.
+"""Checks `--minimize` and `--maximize` searches against analytical solutions.
 
     cargo build --release
     benches/audit/solve.py --seed 1 --count 20
     benches/audit/solve.py --seed 1 --show ttl:7
 
-Each question picks the true limit of a setting, derives the threshold from it by a formula, and
-starts the search up to 20 times higher or lower. The benchmark fails if a solved value is on the
-unsafe side by more than 2%. It counts those that are more than 5% too cautious.
+Each question works backward: it picks a setting's optimal value, derives the matching threshold,
+and starts the search up to 20x too high or too low. The audit fails if a solution errs on the
+unsafe side by over 2%. Solutions that are over 5% too conservative are only counted.
 
-Needs only the standard library, and os.wait4, which Windows lacks.
+Uses only the standard library. Doesn't run on Windows, which has no os.wait4.
 """
 
 import argparse
@@ -36,7 +36,7 @@ OUTCOMES = ("right", "unsafe", "cautious", "unsolved")
 class Question:
     scenario: str
     threshold: str
-    # Such as ("--maximize", "ttl").
+    # Command-line arguments for the search, such as ("--maximize", "ttl").
     objective: tuple
     truth: float
 
@@ -49,7 +49,7 @@ def guess(rng, truth):
 
 
 def ttl(rng):
-    """The longest TTL for a stale-read rate."""
+    """Generates a search for the longest TTL that meets a stale-read threshold."""
     traffic, truth = Traffic(rng), log_uniform(rng, 1, DAY)
     limit = traffic.stale_rate(truth)
     if not 0.001 < limit < 0.5:
@@ -60,25 +60,28 @@ def ttl(rng):
 
 
 def servers(rng):
-    """The fewest servers of an M/M/c queue for a p99. One server less must clearly fail."""
+    """Generates a search for the fewest M/M/c servers that meet a p99 threshold.
+
+    Returns None unless removing one server clearly violates the threshold.
+    """
     queue = Queue(rng)
     utilization, truth = rng.uniform(0.5, 0.9), queue.servers
     load = queue.rate_at(utilization)
-    enough = mmc_p99(truth, queue.service, load)
+    passing_p99 = mmc_p99(truth, queue.service, load)
     is_stable = load * queue.service < truth - 1
-    too_few = mmc_p99(truth - 1, queue.service, load) if is_stable else 4 * enough
-    if too_few < 1.05 * enough:
+    failing_p99 = mmc_p99(truth - 1, queue.service, load) if is_stable else 4 * passing_p99
+    if failing_p99 < 1.05 * passing_p99:
         return None
 
     start = max(1, round(guess(rng, truth)))
     scenario = queue.question_at(utilization).scenario
     scenario = scenario.replace(f"concurrency = {truth}", f"concurrency = {start}")
-    threshold = f"read.p99 < {time(math.sqrt(enough * too_few))}"
+    threshold = f"read.p99 < {time(math.sqrt(passing_p99 * failing_p99))}"
     return Question(scenario, threshold, ("--minimize", "concurrency"), truth)
 
 
 def traffic(rng):
-    """The highest traffic of an M/M/c queue for a p99 that is well above that of idle servers."""
+    """Generates a search for the highest M/M/c load, with a p99 limit well above the idle p99."""
     queue = Queue(rng)
     utilization, start = rng.uniform(0.5, 0.9), log_uniform(rng, 0.05, 2)
     limit = queue.p99_at(utilization)
@@ -92,7 +95,10 @@ def traffic(rng):
 
 
 def keep(rng):
-    """How long to keep old assets. A visit fails if its page was replaced longer ago than that."""
+    """Generates a search for the shortest time to retain old assets.
+
+    A visit fails if its cached page was replaced more than `keep` ago.
+    """
     page_ttl = log_uniform(rng, 10, DAY)
     visits, deploys = log_uniform(rng, 0.1, 1e4), log_uniform(rng, 1 / DAY, 50 / DAY)
     truth = page_ttl * rng.uniform(0.3, 0.9)
@@ -125,7 +131,7 @@ steps = [{{ read = "pages" }}, {{ read = "assets", keep = "{time(guess(rng, trut
 
 
 def wait(rng):
-    """How long users must wait to find their own write at a replica with a lognormal lag."""
+    """Generates a search for the shortest read-your-writes wait under lognormal replica lag."""
     median, sigma = log_uniform(rng, 0.005, 0.5), rng.choice([0.5, 1, 1.5])
     limit = log_uniform(rng, 0.001, 0.1)
     truth = median * math.exp(sigma * NormalDist().inv_cdf(1 - limit))
@@ -167,7 +173,7 @@ class Result:
     details: str
 
 
-def ask(edgelag, seed, family, number):
+def evaluate(edgelag, seed, family, number):
     question = draw(family, seed, number)
     code, output, cpu_seconds = run(edgelag, question)
     name = f"--seed {seed} --show {family}:{number}"
@@ -177,18 +183,18 @@ def ask(edgelag, seed, family, number):
 
     value = json.loads(output)["solved"][0]["value"]
     error = value / question.truth - 1
-    caution = error if question.objective[0] == "--minimize" else -error
+    safety_margin = error if question.objective[0] == "--minimize" else -error
     outcome = "right"
-    if caution < -MAX_UNSAFE:
+    if safety_margin < -MAX_UNSAFE:
         outcome = "unsafe"
-    elif caution > MAX_CAUTIOUS:
+    elif safety_margin > MAX_CAUTIOUS:
         outcome = "cautious"
     details = f"{name}: true {question.truth:.4g}, found {value:.4g} ({error:+.1%})"
     return Result(family, outcome, cpu_seconds, details)
 
 
 def print_table(results):
-    print(f"{'':9}" + "".join(f"{it:>12}" for it in (*OUTCOMES, "median CPU", "max CPU")))
+    print(f"{'':9}" + "".join(f"{column:>12}" for column in (*OUTCOMES, "median CPU", "max CPU")))
     for family in [*dict.fromkeys(result.family for result in results), "all"]:
         rows = [result for result in results if family in (result.family, "all")]
         seconds = [row.cpu_seconds for row in rows]
@@ -221,7 +227,9 @@ def main():
     tasks = [(family, number) for number in range(arguments.count) for family in arguments.only]
     results = []
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        for result in pool.map(lambda it: ask(arguments.edgelag, arguments.seed, *it), tasks):
+        for result in pool.map(
+            lambda task: evaluate(arguments.edgelag, arguments.seed, *task), tasks
+        ):
             results.append(result)
             if result.outcome != "right":
                 print(f"{result.outcome}: {result.details}", flush=True)

@@ -1,4 +1,4 @@
-"""Random scenarios with much traffic, for sampled_vs_full.py. Each is a dict of dotted keys."""
+"""Generates random high-traffic scenarios for sampled_vs_full.py, as dicts of dotted TOML keys."""
 
 import json
 import random
@@ -9,19 +9,19 @@ PRESETS = """workers-kv durable-objects vercel-edge-config cdn-purge-fastly prim
     turso-embedded postgres-async postgres-sync mysql-replicas mongodb-nearest redis-replicas
     elasticache-global cosmos-eventual dynamo-quorum cassandra-one cassandra-local-quorum dynamodb
     dynamodb-mrec spanner-stale cockroachdb etcd-serializable zookeeper"""
-# Service times have this placeholder until the load of the servers is known.
+# Placeholder service time, replaced after a pilot run has measured the server load.
 SERVICE = "0.0001s"
 
 
 def toml(value):
     if isinstance(value, dict):
-        return "{ " + ", ".join(f"{key} = {toml(it)}" for key, it in value.items()) + " }"
+        return "{ " + ", ".join(f"{key} = {toml(item)}" for key, item in value.items()) + " }"
     if isinstance(value, list):
         return "[" + ", ".join(map(toml, value)) + "]"
     return json.dumps(value)
 
 
-def text_of(settings):
+def render_settings(settings):
     return "".join(f"{key} = {toml(value)}\n" for key, value in settings.items())
 
 
@@ -44,19 +44,19 @@ def seconds(time):
 
 
 class Draft:
-    """One namespace and its users, with about this many operations in a trial."""
+    """A scenario builder: one namespace, its clients, and about `operations` requests per trial."""
 
-    def __init__(self, rng, operations, durations, write_shares=(0.001, 0.01, 0.05, 0.2)):
+    def __init__(self, rng, operations, durations, write_ratios=(0.001, 0.01, 0.05, 0.2)):
         self.rng, self.pick = rng, rng.choice
         self.duration = self.pick(durations)
-        share = self.pick(write_shares)
-        self.reads = operations / self.duration / (1 + 4 * share)
-        self.writes = self.reads * share
+        write_ratio = self.pick(write_ratios)
+        self.reads = operations / self.duration / (1 + 4 * write_ratio)
+        self.writes = self.reads * write_ratio
         self.cities = rng.sample(CITIES, self.pick([2, 3, 5]))
         self.keys = self.pick([300, 10_000, 100_000, 1_000_000])
         self.replicas = STORES
         self.policy = None
-        # The utilization that the busiest servers should have; None without servers.
+        # Target utilization for the busiest server, or None if servers aren't modeled.
         self.utilization = None
         self.settings = {"duration": seconds(self.duration)}
 
@@ -144,8 +144,10 @@ def tiers(rng, operations):
     for tier in draft.pick(["edge", "edge upper", "local edge", "local edge upper"]).split():
         draft.cache(tier)
     draft.kv({"price": {"origin_requests.each_million": 0.4, "writes.each_million": 5}})
-    more = rate(draft.writes / 2)
-    draft.users(draft.pick([{}, {"deletes": more}, {"expires": "120s"}, {"updates": more}]))
+    extra_rate = rate(draft.writes / 2)
+    draft.users(
+        draft.pick([{}, {"deletes": extra_rate}, {"expires": "120s"}, {"updates": extra_rate}])
+    )
     return draft
 
 
@@ -205,7 +207,7 @@ def flows(rng, operations):
 
 
 def servers(rng, operations):
-    """Steady traffic at busy servers, around the world or in the zones of one region."""
+    """Generates steady traffic on busy servers, spread worldwide or across one region's zones."""
     draft = Draft(rng, operations, [20, 60], (0.001, 0.01, 0.2))
     draft.store(["single", "single", "quorum", "primary", "multi", "consensus"])
     draft.servers()
@@ -240,7 +242,10 @@ def faults(rng, operations):
 
 
 def overload(rng, operations):
-    """Servers or a quota that meet a peak, a fault, a short queue or impatient clients."""
+    """Generates a scenario that stresses servers or a quota.
+
+    The stress comes from a peak, a fault, a short queue, hedged requests, or sustained overload.
+    """
     draft = Draft(rng, operations, [100, 300], (0.02, 0.1))
     draft.store(["single", "single", "quorum", "primary"])
     draft.add({"network.rtt.constant": draft.pick(["1ms", "40ms"])})
@@ -269,12 +274,12 @@ def overload(rng, operations):
     return draft
 
 
-# Over a third of the scenarios have overload, retries, quotas or faults.
+# Duplicates add weight, so over a third of the scenarios have overload, retries, quotas, or faults.
 FAMILIES = [presets, tiers, faults, servers, overload, bounded, purges, faults, peaks, flows]
 FAMILIES += [overload]
 
 
 def draw(seed, number, operations):
-    """Returns the name of the family and the draft. Both depend only on the arguments."""
+    """Generates a scenario deterministically from the arguments. Returns (family name, draft)."""
     family = FAMILIES[number % len(FAMILIES)]
     return family.__name__, family(random.Random(f"{seed}/{number}"), operations)

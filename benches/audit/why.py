@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Counts how often `edgelag why` names the right fix with default settings.
+"""Measures how often `edgelag why` recommends the correct fix with default settings.
 
     cargo build --release
     benches/audit/why.py --seed 1 --count 30
 
-The questions are those of the family `ttl`. Their messages take no time, so purges remove all stale
-reads. With only one cache, so does write-through, and it needs fewer origin requests. The audit
-fails if fewer than 90% of the answers name that fix first.
+The audit uses the `ttl` question family, where zero network latency lets purges eliminate all stale
+reads. With a single cache, write-through does the same with fewer origin requests. The audit fails
+unless the correct fix ranks first for at least 90% of the questions.
 """
 
 import argparse
@@ -25,21 +25,21 @@ from questions import draw
 MIN_RIGHT = 0.9
 
 
-def right_fix(question):
+def expected_fix(question):
     cities = tomllib.loads(question.scenario)["client"]["users"]["at"]
     return "write-through" if len(cities) == 1 else "purge on each write"
 
 
 def best_fixes(edgelag, question):
-    """The names of the best fixes, or else a text that says why there are none."""
-    with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "question.toml").write_text(question.scenario)
+    """Returns the recommended fix names as a list, or a string explaining why there are none."""
+    with tempfile.TemporaryDirectory() as directory:
+        Path(directory, "question.toml").write_text(question.scenario)
         command = [edgelag, "why", "question.toml", "--format", "json", "--threads", "1"]
-        ran = subprocess.run(command, cwd=folder, capture_output=True, text=True)
-    if ran.returncode != 0:
-        return ran.stderr.strip()[:200]
+        process = subprocess.run(command, cwd=directory, capture_output=True, text=True)
+    if process.returncode != 0:
+        return process.stderr.strip()[:200]
 
-    fixes = json.loads(ran.stdout)["fixes"]
+    fixes = json.loads(process.stdout)["fixes"]
     return [fix["name"] for fix in fixes if fix["is_best"]] if fixes else "no stale read found"
 
 
@@ -52,16 +52,18 @@ def main():
 
     questions = [draw("ttl", arguments.seed, number) for number in range(arguments.count)]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        answers = list(pool.map(lambda it: best_fixes(arguments.edgelag.resolve(), it), questions))
+        answers = list(
+            pool.map(lambda question: best_fixes(arguments.edgelag.resolve(), question), questions)
+        )
 
-    right = 0
+    correct = 0
     for number, answer in enumerate(answers):
-        if isinstance(answer, list) and answer[:1] == [right_fix(questions[number])]:
-            right += 1
+        if isinstance(answer, list) and answer[:1] == [expected_fix(questions[number])]:
+            correct += 1
         else:
             print(f"--seed {arguments.seed} ttl:{number}: {answer}")
-    print(f"{right} of {len(answers)} right")
-    return 0 if right >= MIN_RIGHT * len(answers) else 1
+    print(f"{correct} of {len(answers)} right")
+    return 0 if correct >= MIN_RIGHT * len(answers) else 1
 
 
 if __name__ == "__main__":

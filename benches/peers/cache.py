@@ -1,9 +1,9 @@
-"""A bounded cache in libcachesim, for benches/peers.py.
+"""Simulates a bounded cache with libcachesim, as a baseline for benches/peers.py.
 
-    cache.py draw READS FILE     draws Zipf-distributed keys into a trace
+    cache.py draw READS FILE     generates a trace of Zipf-distributed keys
     cache.py POLICY FILE         replays a trace and prints the hit ratio
 
-A trace is a CSV file, which also gets a compressed copy, or has libcachesim's own format.
+Traces use libcachesim's binary format unless FILE ends in .csv. CSV traces also get a gzipped copy.
 """
 
 import gzip
@@ -15,22 +15,22 @@ import numpy
 
 KEYS = 1_000_000
 ENTRIES = 100_000
-READS_A_SECOND = 25_000
+READS_PER_SECOND = 25_000
 POLICIES = {
     "lru": libcachesim.LRU,
     "fifo": libcachesim.FIFO,
     "sieve": libcachesim.Sieve,
     "s3-fifo": libcachesim.S3FIFO,
 }
-# The format "oracleGeneral".
+# Record layout for libcachesim's "oracleGeneral" trace format.
 REQUEST = numpy.dtype([("time", "<u4"), ("key", "<u8"), ("size", "<u4"), ("next", "<i8")])
 
 
 def draw(reads, file):
     rng = numpy.random.default_rng(1)
-    shares = numpy.cumsum(numpy.arange(1, KEYS + 1) ** -0.99)
-    keys = numpy.searchsorted(shares, rng.random(reads) * shares[-1])
-    times = numpy.cumsum(rng.exponential(1 / READS_A_SECOND, reads))
+    cum_weights = numpy.cumsum(numpy.arange(1, KEYS + 1) ** -0.99)
+    keys = numpy.searchsorted(cum_weights, rng.random(reads) * cum_weights[-1])
+    times = numpy.cumsum(rng.exponential(1 / READS_PER_SECOND, reads))
 
     if not file.endswith(".csv"):
         requests = numpy.zeros(reads, REQUEST)
@@ -44,12 +44,12 @@ def draw(reads, file):
     with open(file, "w") as csv:
         csv.write("time,key\n")
         csv.writelines(f"{time:.6f},{key}\n" for time, key in zip(times.tolist(), keys.tolist()))
-    with open(file, "rb") as csv, gzip.open(f"{file}.gz", "wb", compresslevel=6) as packed:
-        shutil.copyfileobj(csv, packed)
+    with open(file, "rb") as csv, gzip.open(f"{file}.gz", "wb", compresslevel=6) as gzip_file:
+        shutil.copyfileobj(csv, gzip_file)
 
 
 def replay(policy, file):
-    # The fastest hash table for this number of entries; the default has 2^24 slots.
+    # A hash table with 2^18 slots is fastest at this cache size. The default is 2^24.
     cache = POLICIES[policy](cache_size=ENTRIES, hashpower=18)
 
     if file.endswith(".csv"):
@@ -68,8 +68,8 @@ def replay(policy, file):
         columns = libcachesim.ReaderInitParam(ignore_obj_size=True)
         reader = libcachesim.TraceReader(file, libcachesim.TraceType.ORACLE_GENERAL_TRACE, columns)
 
-    misses, _ = cache.process_trace(reader)
-    print(1 - misses)
+    miss_ratio, _ = cache.process_trace(reader)
+    print(1 - miss_ratio)
 
 
 match sys.argv[1:]:

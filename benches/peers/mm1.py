@@ -1,8 +1,8 @@
-"""An M/M/1 queue in SimPy with a load of 0.8, for benches/peers.py.
+"""Simulates an M/M/1 queue at 80% utilization with SimPy, as a baseline for benches/peers.py.
 
     mm1.py JOBS
 
-Prints the mean time of a job in the system, in seconds.
+Prints the mean response time (waiting plus service) in seconds.
 """
 
 import random
@@ -10,23 +10,23 @@ import sys
 
 import simpy
 
-ARRIVALS_A_SECOND = 800
-SERVICES_A_SECOND = 1_000
+ARRIVALS_PER_SECOND = 800
+SERVICES_PER_SECOND = 1_000
 
 
 def job(env, server, rng, times):
-    begun = env.now
-    with server.request() as turn:
-        yield turn
-        yield env.timeout(rng.expovariate(SERVICES_A_SECOND))
-    times.append(env.now - begun)
+    start = env.now
+    with server.request() as request:
+        yield request
+        yield env.timeout(rng.expovariate(SERVICES_PER_SECOND))
+    times.append(env.now - start)
 
 
 def arrivals(env, jobs, times):
     rng = random.Random(1)
     server = simpy.Resource(env)
     for _ in range(jobs):
-        yield env.timeout(rng.expovariate(ARRIVALS_A_SECOND))
+        yield env.timeout(rng.expovariate(ARRIVALS_PER_SECOND))
         env.process(job(env, server, rng, times))
 
 

@@ -1,8 +1,9 @@
-"""Pairs of an isolated write and a read in numpy (PBS, N = 3, R = W = 1), for benches/peers.py.
+"""Simulates probabilistically bounded staleness with numpy, as a baseline for benches/peers.py.
 
     pbs.py exponential|lnkd-ssd PAIRS
 
-Prints the share of reads that are fresh immediately after the commit.
+Draws isolated write-read pairs with N = 3 and R = W = 1, and prints the fraction of reads that are
+fresh immediately after the commit.
 """
 
 import sys
@@ -10,9 +11,9 @@ import sys
 import numpy
 
 REPLICAS = 3
-# Pairs that are drawn at once; with them, the arrays fit into the processor's cache.
+# Write-read pairs per batch, sized so the arrays fit in the CPU cache.
 BLOCK = 20_000
-# Milliseconds after the commit for which the share of fresh reads is counted.
+# Times at which to count fresh reads, in milliseconds after the commit.
 DELAYS = (0, 1, 2, 5, 10, 20)
 
 rng = numpy.random.default_rng(1)
@@ -29,7 +30,7 @@ def lnkd_ssd(_):
 
 
 def fresh_within(draw, pairs):
-    """The number of reads that are fresh after each delay."""
+    """Simulates `pairs` write-read pairs and counts the fresh reads at each delay in DELAYS."""
     fresh = numpy.zeros(len(DELAYS), int)
     columns = numpy.arange(BLOCK)
     for _ in range(pairs // BLOCK):
@@ -38,10 +39,10 @@ def fresh_within(draw, pairs):
         request = draw(1)
         response = draw(1)
 
-        committed = (write + acknowledgment).min(axis=0)
+        commit_time = (write + acknowledgment).min(axis=0)
         first = (request + response).argmin(axis=0)
-        needed = write[first, columns] - request[first, columns] - committed
-        fresh += [numpy.count_nonzero(needed <= delay) for delay in DELAYS]
+        min_delay = write[first, columns] - request[first, columns] - commit_time
+        fresh += [numpy.count_nonzero(min_delay <= delay) for delay in DELAYS]
     return fresh
 
 

@@ -1,8 +1,8 @@
-"""A store with a cache in each of three cities, in SimPy, for benches/peers.py.
+"""Simulates a store with caches in three cities with SimPy, as a baseline for benches/peers.py.
 
     store.py READS
 
-Prints the share of stale reads. The model is that of store.toml.
+Implements the same model as store.toml and prints the stale-read rate.
 """
 
 import random
@@ -13,10 +13,10 @@ from itertools import accumulate
 import simpy
 
 KEYS = 10_000
-# Seconds from each city to the store.
+# One-way latency from each city to the store, in seconds.
 ONE_WAY = (0.0, 0.05, 0.05)
-READS_A_SECOND = 1_000
-WRITES_A_SECOND = 100
+READS_PER_SECOND = 1_000
+WRITES_PER_SECOND = 100
 TTL = 60.0
 WARMUP = 60.0
 
@@ -25,22 +25,22 @@ class Store:
     def __init__(self, env):
         self.env = env
         self.rng = random.Random(1)
-        self.shares = list(accumulate(rank**-0.99 for rank in range(1, KEYS + 1)))
+        self.cum_weights = list(accumulate(rank**-0.99 for rank in range(1, KEYS + 1)))
         self.versions = [0] * KEYS
         self.reads = self.stale = 0
 
     def key(self):
-        return bisect(self.shares, self.rng.random() * self.shares[-1])
+        return bisect(self.cum_weights, self.rng.random() * self.cum_weights[-1])
 
     def writer(self):
         while True:
-            yield self.env.timeout(self.rng.expovariate(WRITES_A_SECOND))
+            yield self.env.timeout(self.rng.expovariate(WRITES_PER_SECOND))
             self.versions[self.key()] += 1
 
-    def count(self, begun, newest, returned):
-        if begun >= WARMUP:
+    def count(self, start, newest, version):
+        if start >= WARMUP:
             self.reads += 1
-            self.stale += returned < newest
+            self.stale += version < newest
 
 
 class Cache:
@@ -53,7 +53,7 @@ class Cache:
 
     def reader(self):
         while True:
-            yield self.env.timeout(self.store.rng.expovariate(READS_A_SECOND))
+            yield self.env.timeout(self.store.rng.expovariate(READS_PER_SECOND))
             key = self.store.key()
             now = self.env.now
 
@@ -72,8 +72,8 @@ class Cache:
         yield self.env.timeout(self.one_way)
 
         self.entries[key] = (version, self.env.now + TTL)
-        for begun, newest in self.fetches.pop(key):
-            self.store.count(begun, newest, version)
+        for start, newest in self.fetches.pop(key):
+            self.store.count(start, newest, version)
 
 
 match sys.argv[1:]:
@@ -83,5 +83,5 @@ match sys.argv[1:]:
         env.process(store.writer())
         for one_way in ONE_WAY:
             env.process(Cache(store, one_way).reader())
-        env.run(until=int(reads) / (READS_A_SECOND * len(ONE_WAY)))
+        env.run(until=int(reads) / (READS_PER_SECOND * len(ONE_WAY)))
         print(store.stale / store.reads)

@@ -1,14 +1,14 @@
-// Solves the lessons as a student would. The Rust tests check the lesson texts against the
-// simulation, and these check the screen against the texts.
+// Works through the lessons as a student would, checking the UI against the lesson text. The Rust
+// tests check that text against the simulation.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { assertIncludes } from "./support/assert.js";
 import { DESKTOP, PHONE, Tab, collapseSpaces } from "./support/browser.js";
-import { Folder, fetchLessons } from "./support/edgelag.js";
+import { TempDir, fetchLessons } from "./support/edgelag.js";
 
-/** What the generated events must say, by lesson number. Expected: each lesson's `moments`. */
+/** Expected event descriptions by lesson number, based on each lesson's `moments`. */
 const EVENTS = new Map([
   [4, "Berlin reads version 17, but 18 ms earlier it read version 18"],
   [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
@@ -17,7 +17,7 @@ const EVENTS = new Map([
   [13, "the write was lost when a backup became the primary"],
 ]);
 
-/** What the key events must include, by lesson number. Expected: each lesson's `finding`. */
+/** Root causes that the key events must mention, by lesson number. Based on each `finding`. */
 const CAUSES = new Map([
   [4, ["replica “copy-3” receives version 18"]],
   [5, ["Oslo stores version 17"]],
@@ -28,22 +28,24 @@ const CAUSES = new Map([
 
 const UNMET_THRESHOLD = "#task-thresholds li:not([data-status=pass])";
 
-/** In the page: the stores that disagree with the clock, their ARIA label or the timeline. */
+/** Finds map stores that contradict the clock, timeline, or their ARIA label. Runs in the page. */
 function contradictoryStores() {
   const committed = Number(document.querySelector(".newest").textContent.match(/\d+/) ?? 0);
 
-  function agrees(store) {
+  function isConsistent(store) {
     if (store.matches(".down")) return document.querySelector(".bar.down") !== null;
     if (store.matches(".empty, .expired")) return true;
 
     const version = Number(store.textContent);
-    const look = [".outdated", ".current", ".pending"][1 + Math.sign(version - committed)];
+    const stateClass = [".outdated", ".current", ".pending"][1 + Math.sign(version - committed)];
     const name = version === 0 ? "the initial value" : `version ${version}`;
-    return store.matches(look) && store.closest(".pin").ariaLabel.includes(name);
+    return store.matches(stateClass) && store.closest(".pin").ariaLabel.includes(name);
   }
 
   const stores = [...document.querySelectorAll(".map .store")];
-  return stores.filter((store) => !agrees(store)).map((store) => store.parentElement.outerHTML);
+  return stores
+    .filter((store) => !isConsistent(store))
+    .map((store) => store.parentElement.outerHTML);
 }
 
 function lessonNumber(lesson) {
@@ -82,7 +84,7 @@ class Student extends Tab {
       await this.typePrediction(result.value);
     }
 
-    // The end of the first run must neither clear the prediction nor give the answer away.
+    // Finishing the first run must not clear the prediction or reveal the answer.
     await this.waitForRun();
     assertIncludes(await this.text("#lesson"), collapseSpaces(question));
     assert.equal(await this.sees("#lesson-result, #task-thresholds"), false);
@@ -114,7 +116,7 @@ class Student extends Tab {
     for (const cause of CAUSES.get(number) ?? []) assertIncludes(story, cause);
     assert.deepEqual(await this.page.evaluate(contradictoryStores), []);
 
-    // The lost order never leaves the primary, so it is not in flight.
+    // The lost order never leaves the primary, so the map must not draw it in flight.
     if (number === 13) assert.equal(await this.sees("#lesson .flight.write"), false);
 
     assertIncludes(story, EVENTS.get(number) ?? "");
@@ -129,7 +131,7 @@ class Student extends Tab {
     assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 
-    // In lessons 1 and 11, the task and the question are about different metrics.
+    // Lessons 1 and 11 use different metrics for the task and the question.
     if (![1, 11].includes(lessonNumber(lesson))) {
       assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
@@ -140,7 +142,7 @@ class Student extends Tab {
     assert.equal(await this.sees(UNMET_THRESHOLD), false);
     assert.equal(await this.sees("[data-part=summary]"), true);
     if (lesson.moments) {
-      // These fixes prevent the stale reads of the story. Others only make them rarer.
+      // These lessons' solutions eliminate stale reads. The others only reduce the rate.
       const isPrevented = [1, 2, 13].includes(lessonNumber(lesson));
       assert.match(await this.text("#fixed .sub"), isPrevented ? /: 0 of [1-9]/ : /reads stale/);
       assert.match(
@@ -149,7 +151,7 @@ class Student extends Tab {
       );
     }
 
-    // The answer to the question still refers to the story's settings.
+    // Solving the task must not change the answer, which is based on the original settings.
     assert.equal(await this.text("#lesson-result b"), result.yes_or_no ?? valueText(result));
     assert.equal(await this.text("#lesson-result"), answerText(result));
   }
@@ -168,7 +170,7 @@ class Student extends Tab {
 for (const screen of [DESKTOP, PHONE]) {
   test(`all lessons can be solved on a ${screen.name}`, async (t) => {
     const student = await Student.blank(t, screen);
-    const server = await new Folder().serve(t);
+    const server = await new TempDir().serve(t);
     const lessons = await fetchLessons(server);
     await student.load(`${server}#${lessons[0].name}`);
 
@@ -187,9 +189,9 @@ for (const screen of [DESKTOP, PHONE]) {
   });
 }
 
-test("a student who makes mistakes is never told that all is well", async (t) => {
+test("flags wrong predictions and solutions", async (t) => {
   const student = await Student.blank(t, DESKTOP);
-  const server = await new Folder().serve(t);
+  const server = await new TempDir().serve(t);
   await student.load(`${server}#07-do-tiers-add`);
 
   await student.typePrediction(60);
@@ -220,16 +222,18 @@ test("a student who makes mistakes is never told that all is well", async (t) =>
   student.assertEmptyConsole();
 });
 
-test("a presenter steps through a lesson one part at a time", async (t) => {
+test("presentation mode shows one part at a time", async (t) => {
   const presenter = await Student.blank(t, DESKTOP);
   const { page } = presenter;
-  const server = await new Folder().serve(t);
+  const server = await new TempDir().serve(t);
 
   async function assertVisibleParts(...expected) {
     const parts = await page
       .locator("#top, [data-part]")
-      .evaluateAll((all) =>
-        all.filter((part) => part.checkVisibility()).map((part) => part.dataset.part ?? part.id),
+      .evaluateAll((elements) =>
+        elements
+          .filter((part) => part.checkVisibility())
+          .map((part) => part.dataset.part ?? part.id),
       );
     assert.deepEqual(parts, expected);
   }
@@ -255,7 +259,7 @@ test("a presenter steps through a lesson one part at a time", async (t) => {
   await page.keyboard.press("ArrowRight");
   await assertVisibleParts("task");
 
-  // The summary follows even though nobody has solved the task.
+  // A presenter can advance to the summary without solving the task.
   await page.keyboard.press("ArrowRight");
   await assertVisibleParts("summary");
   await page.keyboard.press("PageUp");

@@ -1,4 +1,4 @@
-// The pages format numbers like the command line.
+// Keeps number formatting consistent between the web pages and the CLI.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,9 +6,9 @@ import { test } from "node:test";
 import { seconds } from "../../src/teach/pages/common/format.js";
 import { csvRows, repositoryFile } from "./support/edgelag.js";
 
-// Expected: the samples of the Rust unit test. Scripts don't format percentages or intervals,
-// which the engine sends as text.
-test("the script formats numbers like the command line", () => {
+// The samples are shared with the Rust unit test. Percentages and intervals aren't covered because
+// the engine sends them preformatted.
+test("formats durations like the CLI", () => {
   const samples = csvRows(repositoryFile("src/report/text/samples.csv"));
   assert.ok(samples.length >= 4);
   for (const { value, text } of samples) {

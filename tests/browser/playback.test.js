@@ -1,4 +1,4 @@
-// The playback shows the recorded messages and reads, and can step backward.
+// Tests that playback renders the recorded messages and reads, stepping forward or backward.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { Playground } from "./playground/playground.js";
 import { assertIncludes } from "./support/assert.js";
 import { DARK_PHONE, DESKTOP, Tab } from "./support/browser.js";
-import { Folder, fetchPlayground, repositoryFile, repositoryPath } from "./support/edgelag.js";
+import { TempDir, fetchPlayground, repositoryFile, repositoryPath } from "./support/edgelag.js";
 
 async function recordQuickstart(server) {
   const text = repositoryFile("scenarios/quickstart.toml");
@@ -20,9 +20,9 @@ async function recordQuickstart(server) {
   return recording;
 }
 
-/** Plays back the quickstart from the unlinked modules, with the globals `world` and `selected`. */
+/** Opens a quickstart playback from unbundled modules, exposing `world` and `selected` globals. */
 async function openPlayback(t, screen = DESKTOP) {
-  const server = await new Folder().serve(t);
+  const server = await new TempDir().serve(t);
   const recording = await recordQuickstart(server);
   const playground = await fetchPlayground(server);
   const [style] = playground.match(/<style>.*?<\/style>/s);
@@ -49,7 +49,7 @@ async function openPlayback(t, screen = DESKTOP) {
   return { tab, page: tab.page, recording };
 }
 
-test("the map draws exactly the messages that are in flight", async (t) => {
+test("the map draws exactly the in-flight messages", async (t) => {
   const { tab, page, recording } = await openPlayback(t);
   const { messages, from_ns, until_ns } = recording;
   const midpoints = messages
@@ -78,18 +78,18 @@ test("playback steps to stale reads and back", async (t) => {
   await tab.first(".next-stale").click();
   assertIncludes(await tab.text(".caption"), "although a newer one committed");
 
-  const picture = () =>
+  const snapshot = () =>
     page
       .locator(".store, .flight, .note")
       .evaluateAll((parts) => parts.map((part) => part.outerHTML).sort());
-  const pictures = [];
+  const snapshots = [];
   for (let step = 0; step < 12; step += 1) {
-    pictures.push(await picture());
+    snapshots.push(await snapshot());
     await page.evaluate(() => world.step(1));
   }
-  for (const expected of pictures.toReversed()) {
+  for (const expected of snapshots.toReversed()) {
     await page.evaluate(() => world.step(-1));
-    assert.deepEqual(await picture(), expected);
+    assert.deepEqual(await snapshot(), expected);
   }
 
   await page.evaluate(() => world.stepToStale(1));
@@ -100,9 +100,9 @@ test("playback steps to stale reads and back", async (t) => {
   tab.assertEmptyConsole();
 });
 
-test("playback starts before the write and ends with full stores", async (t) => {
+test("playback starts before the write and ends with populated stores", async (t) => {
   const { page } = await openPlayback(t);
-  // Redraw, as after a resize.
+  // Simulate the redraw that follows a resize.
   await page.evaluate(() => world.map.draw());
   assert.equal(await page.evaluate(() => world.playback().atEnd()), true, "Play must rewind");
 
@@ -122,8 +122,8 @@ test("playback starts before the write and ends with full stores", async (t) => 
   assert.deepEqual(await storesBeforeEnd(0), await storesBeforeEnd(1e-6));
 });
 
-// Otherwise an explanation could remain below a different stale read.
-test("the selection follows the read that is shown", async (t) => {
+// A leftover selection would show one stale read's explanation under another.
+test("the selection tracks the displayed read", async (t) => {
   const { page } = await openPlayback(t);
   const [first, second] = await page.evaluate(() => {
     const { stale } = world.replay;
@@ -160,7 +160,7 @@ test("the replay blames a lost purge", async (t) => {
 test("playback runs on a phone", async (t) => {
   const { tab, page } = await openPlayback(t, DARK_PHONE);
   await tab.first(".play").click();
-  // This looks at every frame. A locator polls less often, and could miss a short flight.
+  // Poll on every frame. A locator polls less often and could miss a short-lived message.
   await page.waitForFunction(() => document.querySelector(".flight"));
   await tab.assertNoSidewaysScrolling("html");
   tab.assertEmptyConsole();

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Collects seed inputs and a dictionary for a fuzz target, then calls `cargo fuzz run`.
+"""Builds a seed corpus and a dictionary for a fuzz target, then runs `cargo fuzz run`.
 
-The corpus grows from run to run, below the target folder.
+The corpus lives in Cargo's target directory and grows across runs.
 """
 
 import argparse
@@ -21,7 +21,7 @@ MAX_INPUT_BYTES = 16384
 MAX_MEMORY_MIB = 1024
 HANG_SECONDS = 30
 
-# The first inputs of each target. Of Rust files, these are the texts with several lines.
+# Seed file patterns per target. Rust files contribute their multiline string literals.
 SEEDS = {
     "scenario": [
         "scenarios/**/*.toml",
@@ -60,8 +60,8 @@ RUST_STRING = re.compile(r'r#"(?P<raw>.*?)"#|(?<!\')"(?P<escaped>(?:[^"\\]|\\.)*
 ESCAPES = {"n": "\n", "t": "\t", "r": "\r"}
 
 
-def texts_in_rust(source):
-    """The string literals with several lines."""
+def multiline_literals(source):
+    """Yields the multiline string literals in Rust source code."""
     for match in RUST_STRING.finditer(source):
         text = match["raw"]
         if text is None:
@@ -71,8 +71,8 @@ def texts_in_rust(source):
             yield text.encode()
 
 
-def with_named_files(path):
-    """A scenario followed by the files that it names, as `Input::to_bytes` encodes them."""
+def bundle_scenario(path):
+    """Bundles a scenario with the files it references, in `Input::to_bytes` format."""
     scenario = path.read_bytes()
     parts = [scenario]
     for file in sorted(path.parent.iterdir()):
@@ -81,19 +81,18 @@ def with_named_files(path):
     return b"".join(parts)
 
 
-def texts_in(path):
+def extract_inputs(path):
     if path.suffix == ".rs":
-        return texts_in_rust(path.read_text())
-    return [with_named_files(path) if path.suffix == ".toml" else path.read_bytes()]
+        return multiline_literals(path.read_text())
+    return [bundle_scenario(path) if path.suffix == ".toml" else path.read_bytes()]
 
 
 def seeds(target):
-    """The first inputs of a target."""
     paths = [path for pattern in SEEDS[target] for path in ROOT.glob(pattern)]
     for path in filter(Path.is_file, paths):
-        for text in texts_in(path):
+        for text in extract_inputs(path):
             if target == "trace":
-                # This target takes its settings from the first byte.
+                # The trace target reads its settings from the first input byte.
                 for settings in range(4):
                     yield bytes([settings]) + text
             elif target != "scenario" or b"namespace" in text or b"extends" in text:
@@ -101,15 +100,15 @@ def seeds(target):
 
 
 def write_seeds(target):
-    folder = WORK / "corpus" / target
-    folder.mkdir(parents=True, exist_ok=True)
+    corpus_dir = WORK / "corpus" / target
+    corpus_dir.mkdir(parents=True, exist_ok=True)
     for seed in seeds(target):
-        (folder / hashlib.sha256(seed).hexdigest()[:16]).write_bytes(seed[:MAX_INPUT_BYTES])
-    return folder
+        (corpus_dir / hashlib.sha256(seed).hexdigest()[:16]).write_bytes(seed[:MAX_INPUT_BYTES])
+    return corpus_dir
 
 
 def write_dictionary():
-    """Lists the keys of scenarios, and values at the ends of their ranges."""
+    """Writes a libFuzzer dictionary of scenario keys and boundary values. Returns its path."""
     reference = (ROOT / "docs/src/reference/scenario.md").read_text()
     words = set(re.findall(r"`([a-z][a-z_-]+)`", reference))
     words.update(EXTREME_VALUES)
@@ -126,7 +125,7 @@ def main():
     args = parser.parse_args()
 
     host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
-    # Without a sanitizer, it needs no nightly compiler.
+    # Disabling the sanitizer lets cargo-fuzz build on stable Rust.
     command = ["cargo", "fuzz", "run", "--sanitizer=none", "--codegen-units=16"]
     command += ["--fuzz-dir", HERE, "--target", host, "--target-dir", WORK / "build"]
     command += [args.target, write_seeds(args.target), "--"]

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Packs a compiled edgelag into a wheel, installs it in a fresh virtual environment, and tests it there:
-#   tools/python/check.sh PROGRAM TOOLS             the module, its types, the guide's examples and notebook
-#   tools/python/check.sh PROGRAM TOOLS --engines   Dask, Ray, MPI and submitit; takes some minutes
-# TOOLS is a folder that keeps tools and downloads between runs.
+# Packages a prebuilt edgelag binary as a wheel and tests it in a fresh virtual environment:
+#   tools/python/check.sh BINARY TOOLS             unit tests, type checks, and the guide's examples and notebook
+#   tools/python/check.sh BINARY TOOLS --engines   Dask, Ray, MPI, and submitit (takes a few minutes)
+# The TOOLS directory caches tools and downloads across runs.
 set -euo pipefail
-program=$(realpath "$1")
+binary=$(realpath "$1")
 tools=$(realpath -m "$2")
 cd "$(dirname "$0")/../.."
 root=$PWD
@@ -16,8 +16,8 @@ if [ ! -x "$tools/bin/maturin" ]; then
   "$tools/bin/pip" install -q uv==0.13.15 maturin==1.17.0
 fi
 
-# maturin would compile the program again. This Cargo reports a copy of the given program as the result of the build.
-cp "$program" "$scratch/edgelag"
+# Keep maturin from recompiling by giving it a cargo shim that reports the prebuilt binary as its build artifact.
+cp "$binary" "$scratch/edgelag"
 cat >"$scratch/cargo" <<CARGO
 #!/bin/sh
 case \$1 in
@@ -54,7 +54,7 @@ export UV_CACHE_DIR=$tools/downloads UV_NATIVE_TLS=1
 python=$scratch/environment/bin/python
 "$tools/bin/uv" venv -q --python "$tools/bin/python" "$scratch/environment"
 install() { "$tools/bin/uv" pip install -q --python "$python" "$@"; }
-# uv would keep each wheel for ever.
+# Bypass the cache, or uv would keep every wheel we build forever.
 install --no-cache "$scratch"/edgelag-*-py3-none-*.whl
 cd "$scratch"
 
@@ -64,7 +64,7 @@ if [ "${3:-}" = --engines ]; then
   exit
 fi
 
-# The two commands of the guide that lead from nothing to a plot.
+# Check that the guide's two commands produce a plot on a fresh install.
 install pandas matplotlib
 "$python" "$root/examples/stale_by_ttl.py"
 test -s stale_by_ttl.png

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Sets up Slurm on a single machine from Debian's packages, to test the job array. Run as root on a
-# machine without Slurm. Prints the process ids of the started daemons; `kill` them to stop Slurm.
+# Sets up a single-node Slurm cluster from Debian packages for testing job arrays. Run as root on a
+# machine without Slurm. Prints the PID of each daemon it starts; `kill` them to stop the cluster.
 set -eu
 conf=/etc/slurm/slurm.conf cluster=edgelag-one-machine
 if [ -e "$conf" ] && ! grep -q "^ClusterName=$cluster\$" "$conf"; then
@@ -34,8 +34,8 @@ PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
 CONF
 printf 'CgroupAutomount=no\nConstrainCores=no\n' >/etc/slurm/cgroup.conf
 
-# Starts a daemon unless it is running. It runs in the foreground of a background job, so its
-# process id is known.
+# Starts a daemon and prints its PID, unless a process named $1 is already running. The command must
+# stay in the foreground so that $! is the daemon's PID.
 start() {
     pgrep -x "$1" >/dev/null && return
     shift

@@ -1,16 +1,16 @@
 #!/bin/sh
-# Packs the validation of a commit into one file that a paper can cite: measurements, predictions,
-# the testbed, and the source that predicted. The same commit gives the same content.
+# Bundles a commit's validation measurements, predictions, testbed, and simulator source into an
+# archive that a paper can cite. The contents are reproducible for a given commit.
 #
-#     tools/validation/archive.sh [COMMIT]      writes edgelag-validation-HASH.tar.gz, and prints its SHA-256
+#     tools/validation/archive.sh [COMMIT]      writes edgelag-validation-HASH.tar.gz and prints its SHA-256
 set -eu
 
 root=$(git -C "$(dirname "$0")" rev-parse --show-toplevel)
 commit=$(git -C "$root" rev-parse --short=12 "${1:-HEAD}^{commit}")
 name=edgelag-validation-$commit
 
-# Other published results are no part of the validation.
-folders=$(git -C "$root" ls-tree --name-only "$commit" | grep -vx results)
+# Exclude everything under results/ except results/validation.
+paths=$(git -C "$root" ls-tree --name-only "$commit" | grep -vx results)
 # shellcheck disable=SC2086 # Each name is one word.
-git -C "$root" archive --prefix="$name/" -o "$PWD/$name.tar.gz" "$commit" -- $folders results/validation
+git -C "$root" archive --prefix="$name/" -o "$PWD/$name.tar.gz" "$commit" -- $paths results/validation
 sha256sum "$name.tar.gz"

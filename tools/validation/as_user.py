@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Does what a user does with a real store: measure, `calibrate`, `probe`, `validate`.
+"""Tests the user workflow against a real store: measure, `calibrate`, `probe`, and `validate`.
 
     tools/validation/as_user.py redis-replica postgres nginx-ttl
 
-The stores are those of the setups, at two locations with a round trip of about 200 ms. Of the
-scenario, only the policy and the time of the commands are written by hand. The exit code is 0 if
-all shares of stale reads agree.
+Each store comes from `setups/` and runs at two locations with an RTT of about 200 ms. Only the
+policy and the probe commands' overhead are added to the calibrated scenario by hand. Exits with 0
+if every predicted stale read rate matches its measurement.
 """
 
 import argparse
@@ -38,16 +38,16 @@ REPLICAS = """\
 replicas = ["FRA", "SIN"]
 replication.primary-backup = { primary = "FRA", fan_out = "log" }
 """
-# nginx counts whole seconds: `proxy_cache_valid 1s` ends at the second full second after a fill.
-# Reads then miss for 200 ms, and the last of them fills the cache 200 ms later. So an entry lives
-# 1.6 s.
+# nginx tracks expiry in whole seconds, so with `proxy_cache_valid 1s`, an entry expires two clock
+# ticks after its fill. Reads then miss for 200 ms, and the last miss refills the entry another
+# 200 ms later. That leaves an effective TTL of 2 - 0.4 = 1.6 s.
 CACHE = """\
 replicas = ["FRA"]
 replication.single = {}
 cache.edge = { ttl = "1.6s", coalesce = false }
 """
 
-# The scenario from which the testbed starts the real programs.
+# Configures the real servers in the testbed.
 REAL_SCENARIO = """\
 {network}
 [namespace.{namespace}]
@@ -56,7 +56,7 @@ keys.count = 1
 [client.readers]
 at = ["SIN"]
 """
-# The scenario that the user writes.
+# Models those servers as a user would, on top of the `calibrate` output.
 USER_SCENARIO = """\
 extends = "measured.toml"
 duration = "1min"
@@ -73,8 +73,8 @@ access = "{access_ns}ns"
 """
 
 
-class Prepared(typing.NamedTuple):
-    """The name of a file with measured service times, and the commands for `edgelag probe`."""
+class ProbeInputs(typing.NamedTuple):
+    """The service time file for `edgelag calibrate` and the commands for `edgelag probe`."""
 
     times: str
     put: str
@@ -82,7 +82,7 @@ class Prepared(typing.NamedTuple):
 
 
 async def run(*command, folder):
-    """Runs a program while the servers of this process answer. Returns its output."""
+    """Runs a command without blocking the in-process servers, and returns its stdout."""
     process = await asyncio.create_subprocess_exec(
         *map(str, command), cwd=folder, stdout=asyncio.subprocess.PIPE
     )
@@ -96,7 +96,7 @@ async def redis(stores, folder):
     benchmark = f"redis-benchmark -p {primary} -c 1 -n 5000 -t get,set --csv"
     (folder / "times.csv").write_text(await run(*benchmark.split(), folder=folder))
 
-    return Prepared(
+    return ProbeInputs(
         times="times.csv",
         put=f"redis-cli -p {primary} set {{key}} {{value}}",
         get=f"redis-cli -p {replica} get {{key}}",
@@ -118,7 +118,7 @@ async def postgres(stores, folder):
         "ON CONFLICT (key) DO UPDATE SET value = '{value}'"
     )
     get = "SELECT value FROM probe WHERE key = '{key}'"
-    return Prepared(
+    return ProbeInputs(
         times=times.name,
         put=f'{POSTGRES}/psql -X {primary} -c "{put}"',
         get=f'{POSTGRES}/psql -XAt {replica} -c "{get}"',
@@ -142,7 +142,7 @@ async def nginx(stores, folder):
     (folder / "times.csv").write_text(",".join(columns) + "\n" + times)
 
     cache = stores.caches["SIN"].port
-    return Prepared(
+    return ProbeInputs(
         times="times.csv",
         put=f"curl -sf http://127.0.0.1:{editor}/{{key}}/{{value}}",
         get=f"curl -sf http://127.0.0.1:{cache}/{{key}}",
@@ -150,8 +150,8 @@ async def nginx(stores, folder):
 
 
 class Store(typing.NamedTuple):
-    namespace: str  # as its setup names it
-    policy: str  # what the user writes by hand
+    namespace: str  # must match the name that the setup expects
+    policy: str  # the handwritten part of the scenario
     prepare: Callable
 
 
@@ -163,14 +163,14 @@ STORES = {
 
 
 async def start_echo(processes):
-    """Starts a server in FRA that only answers. Returns the port at which SIN reaches it."""
+    """Starts a no-op HTTP server in FRA and returns the relay port that reaches it from SIN."""
     port = processes.free_port()
     await http.serve(port, lambda _path: http.Response(200))
     return processes.relay("SIN", "FRA", port)
 
 
 async def ping(port):
-    """Round trips through a relay, written as ping does. Relays pass only TCP."""
+    """Measures RTTs over HTTP, since relays only carry TCP, and formats them as `ping` output."""
     echo = http.Http(port)
     lines = ["PING FRA (127.0.0.1) 56(84) bytes of data."]
     for number in range(1, PINGS + 1):
@@ -182,14 +182,14 @@ async def ping(port):
 
 
 def command_time(path):
-    """The median time of a read in nanoseconds. Nearly all of it is the start of its command."""
+    """Returns the probe's median read latency in nanoseconds, which process startup dominates."""
     with open(path) as file:
         reads = [row for row in csv.DictReader(file) if (row["op"], row["ok"]) == ("read", "ok")]
     return statistics.median_low(int(row["end_ns"]) - int(row["start_ns"]) for row in reads)
 
 
 async def act_as_user(stores, folder, options):
-    """Returns the share of stale reads as `validate` reports it."""
+    """Runs the workflow and returns the `stale_rate` result from `edgelag validate`."""
 
     async def edgelag(*arguments):
         return await run(options.edgelag, *arguments, folder=folder)
@@ -214,9 +214,9 @@ async def act_as_user(stores, folder, options):
 
 
 def agrees(name, options):
-    """Whether the predicted share of stale reads of a store agrees with the probed one."""
+    """Returns whether the store's predicted stale read rate matches the probe's measurement."""
     store = STORES[name]
-    # nginx gets the TTL that its entries outlive.
+    # Configure nginx with the nominal TTL, not the effective one.
     policy = store.policy.replace("1.6s", "1s")
     scenario = REAL_SCENARIO.format(network=NETWORK, namespace=store.namespace, policy=policy)
 
@@ -248,7 +248,7 @@ def main():
     options = parser.parse_args()
     options.edgelag = options.edgelag.resolve()
 
-    # A list, so that a store that differs does not keep the others from running.
+    # Build a list so that `all` can't short-circuit and skip stores after a mismatch.
     results = [agrees(name, options) for name in options.store]
     return 0 if all(results) else 1
 

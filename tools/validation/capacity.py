@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Compares predicted capacity with real systems under an open-loop load on loopback.
+"""Checks capacity predictions against real systems under open-loop load on loopback.
 
     tools/validation/install.sh haproxy nginx-light redis-server
     tools/validation/capacity.py haproxy nginx redis --out results/validation/capacity
 
-Each system is calibrated with one request at a time, and each prediction is made before its load
-runs. A value agrees if it's within the joint 99% interval, or within 5%. Use an idle machine.
+The script calibrates each system with sequential requests, makes its predictions, and only then
+applies load. A metric passes if the difference is within the joint 99% confidence interval or
+within 5%. Run this on an idle machine.
 """
 
 import argparse
@@ -60,7 +61,7 @@ SCENARIO = {
 
 
 class Experiment:
-    """A calibrated system, and the comparisons made so far."""
+    """Holds one system's calibrated settings and accumulates its comparison rows."""
 
     def __init__(self, edgelag, processes):
         self.edgelag = edgelag
@@ -71,21 +72,21 @@ class Experiment:
 
     def run(self, settings, *options):
         text = "".join(f"{key} = {value}\n" for key, value in (self.settings | settings).items())
-        # A real-time process that computes for seconds would be killed.
+        # Drop real-time priority, or the kernel would kill a long CPU-bound run.
         command = ["chrt", "--other", "0", self.edgelag, "run", "-", "--force", "--format", "json"]
-        done = subprocess.run(
+        result = subprocess.run(
             [*command, *options],
             input=text,
             cwd=self.processes.folder,
             text=True,
             capture_output=True,
         )
-        if not done.stdout:
-            raise RuntimeError(done.stderr)
-        return json.loads(done.stdout)
+        if not result.stdout:
+            raise RuntimeError(result.stderr)
+        return json.loads(result.stdout)
 
     def predict(self, settings):
-        """Returns the `Estimate` of each metric, by name."""
+        """Simulates the scenario with `settings` applied and returns estimates by metric name."""
         return {
             metric["metric"]: Estimate(metric["value"], (metric["ci_hi"] - metric["ci_lo"]) / 4)
             for metric in self.run(settings, "--trials", "30")["metrics"]
@@ -105,7 +106,7 @@ class Experiment:
         self.rows.append(Row(metric, unit, predicted, measured, allowed))
 
     async def latency_curve(self, send, busy_seconds, p99_limit, seconds):
-        """Raises the load in steps, and finds the rate at which the p99 reaches a limit."""
+        """Steps up the load, comparing utilization, latency, and the max rate under `p99_limit`."""
         highest = self.highest_rate(f"read.p99 < {p99_limit}s")
         capacity = self.capacity()
         rates = [round(utilization * capacity) for utilization in UTILIZATIONS]
@@ -118,7 +119,7 @@ class Experiment:
             busy = (await busy_seconds() - before) / seconds
 
             groups = batches(requests, 0, seconds, GROUPS)
-            p50, p99 = (latency_quantile(groups, level) for level in (0.5, 0.99))
+            p50, p99 = (latency_quantile(groups, q) for q in (0.5, 0.99))
             utilization = Estimate(busy, busy / math.sqrt(len(requests)))
             self.compare(f"utilization at {rate}/s", "%", predicted["utilization"], utilization)
             self.compare(f"latency p50 at {rate}/s", "ms", predicted["read.p50"], p50)
@@ -129,7 +130,10 @@ class Experiment:
         self.compare(metric, "/s", Estimate(highest, 0), Estimate(crossing(curve, p99_limit), 0))
 
     def compare_errors(self, incident, predicted, runs):
-        """Counts late responses as errors. The servers still do their work, as after a timeout."""
+        """Compares timeout counts and downtime, treating responses slower than `TIMEOUT` as errors.
+
+        The server still completes those requests, as it would after a real client timeout.
+        """
         late = [[request.start for request in run if request.latency > TIMEOUT] for run in runs]
         count = estimate(late, len, is_pooled=False)
         downtime = estimate(
@@ -139,13 +143,15 @@ class Experiment:
         self.compare(f"downtime {incident}", "s", predicted["read.longest_outage"], downtime)
 
 
-def latency_quantile(groups, level):
-    return estimate(groups, lambda group: quantile([request.latency for request in group], level))
+def latency_quantile(groups, q):
+    return estimate(groups, lambda group: quantile([request.latency for request in group], q))
 
 
 def crossing(curve, limit):
-    """Returns the rate at which a latency curve reaches a limit. Near capacity, the inverse of
-    latency falls linearly with the rate."""
+    """Estimates the request rate at which latency reaches `limit`.
+
+    Interpolates on 1/latency, which is linear in the rate near saturation.
+    """
     pairs = list(itertools.pairwise(curve))
     low, high = next((pair for pair in pairs if pair[1][1] >= limit), pairs[-1])
     line = statistics.linear_regression([1 / low[1], 1 / high[1]], [low[0], high[0]])
@@ -195,7 +201,11 @@ async def validate_haproxy(experiment):
 
     def recovery(requests):
         """Returns the time from the end of the peak until a request takes under 15 ms again."""
-        normal = (it.start for it in requests if it.start > length and it.latency < 0.015)
+        normal = (
+            request.start
+            for request in requests
+            if request.start > length and request.latency < 0.015
+        )
         return next(normal, requests[-1].start) - length
 
     measured = estimate(runs, recovery, is_pooled=False)

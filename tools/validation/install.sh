@@ -1,10 +1,10 @@
 #!/bin/sh
-# Installs programs for validate.py from Debian's packages, without starting them as services.
+# Installs Debian packages for validate.py without starting their services.
 #
 #     tools/validation/install.sh redis-server nginx-light
 #     tools/validation/install.sh libcaffeine-java default-jdk-headless
 #
-# Debian has no MongoDB; README.md says where to get it.
+# Debian doesn't package MongoDB. See README.md for where to get it.
 set -eu
 
 policy=/usr/sbin/policy-rc.d

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Compares predictions of edgelag with measurements of real stores and caches on this machine.
+"""Checks edgelag's predictions against real stores and caches running on this machine.
 
     tools/validation/validate.py redis-replica
 
-README.md explains the method, and how to add a setup.
+See README.md for the methodology and how to add a setup.
 """
 
 import argparse
@@ -21,22 +21,22 @@ from testbed.setup import Setup
 
 HERE = pathlib.Path(__file__).resolve().parent
 SETUPS = HERE / "setups"
-# Setups and their durations in seconds for a short check.
+# The setups that `--short` runs, with their durations in seconds.
 SHORT = {"redis-replica": 20, "nginx-ttl": 40}
-# Setups that are measured several times, each time with new programs: a run has only one
-# fault, and what happens in it is random.
+# Run counts for setups that need repeating, with fresh processes each time. A run has a single
+# fault with a random outcome, so it provides only one sample.
 RUNS = {
     "etcd-five-killed": 30,
     "nginx-origin-errors": 10,
     "redis-sentinel": 10,
     "redis-sentinel-fenced": 10,
 }
-# Setups whose hit ratio and requests to the origin are compared too.
+# Setups that also validate the hit ratio and origin request rate.
 WITH_TRAFFIC = {"caffeine-refresh", "caffeine-sliding", "nginx-origin-errors"}
 
 
-class Refused(Exception):
-    """The options do not fit the setup."""
+class UsageError(Exception):
+    """The setup is invalid or can't run with the given options."""
 
 
 def main():
@@ -47,11 +47,11 @@ def main():
         return 0
 
     if options.short:
-        agree = [agrees_briefly(name, options, duration) for name, duration in SHORT.items()]
+        results = [passes_short_check(name, options, duration) for name, duration in SHORT.items()]
     else:
-        chosen = names() if options.all else options.setup
-        agree = [validate(name, options, options.seconds).agrees for name in chosen]
-    return 0 if all(agree) else 1
+        setups = names() if options.all else options.setup
+        results = [validate(name, options, options.seconds).agrees for name in setups]
+    return 0 if all(results) else 1
 
 
 def parse_options():
@@ -98,7 +98,7 @@ def load_scenario(name):
 
 
 def load_setup(name):
-    """The subclass of `Setup` in NAME.py. Variants such as `NAME-cut` can omit their file."""
+    """Loads the `Setup` subclass from NAME.py. A variant like `NAME-cut` falls back to NAME.py."""
     while not (SETUPS / f"{name}.py").exists() and "-" in name:
         name = name.rpartition("-")[0]
 
@@ -109,14 +109,14 @@ def load_setup(name):
     for item in vars(module).values():
         if isinstance(item, type) and issubclass(item, Setup) and item.__module__ == name:
             return item
-    raise Refused(f"{name}.py has no subclass of Setup")
+    raise UsageError(f"{name}.py has no subclass of Setup")
 
 
-def agrees_briefly(name, options, duration):
-    """Whether a short measurement agrees, or shows nothing because the machine was too busy.
+def passes_short_check(name, options, duration):
+    """Runs a short validation. Returns true if it agrees or the machine was too busy to tell.
 
-    The second try makes a false alarm unlikely: one of a thousand correct metrics exceeds its
-    interval, and machines are seldom busy twice.
+    One retry makes false positives unlikely: a correct metric falls outside its interval once in
+    1,000 runs, and the machine is rarely busy both times.
     """
     for seed in (1, 2):
         result = validate(name, options, duration, confidence=0.999, seed=seed)
@@ -129,13 +129,13 @@ def agrees_briefly(name, options, duration):
 
 
 def validate(name, options, duration=None, confidence=0.99, seed=1):
-    """Measures and predicts one setup, by default for its duration. Returns the report."""
+    """Measures and simulates a setup, returning a report. `duration` overrides the scenario's."""
     scenario = load_scenario(name)
     if duration and "fault" in scenario:
-        raise Refused(f"{name} has faults at fixed times, so it needs its whole duration")
+        raise UsageError(f"{name} has faults at fixed times, so it needs its whole duration")
     duration = duration or scenarios.duration_of(scenario)
     if duration <= scenarios.warmup_of(scenario):
-        raise Refused(f"{name} needs more than its warm-up of {scenario['warmup']}")
+        raise UsageError(f"{name} needs more than its warm-up of {scenario['warmup']}")
 
     with precise_timers() as priority:
         runs = [measure_once(name, duration, seed + run) for run in range(RUNS.get(name, 1))]
@@ -149,14 +149,14 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
 
 
 def measure_once(name, duration, seed):
-    """Starts the programs of a setup, measures one run, and ends them."""
+    """Measures one run on a fresh set of processes."""
     with Processes(scenario_path(name), seed) as processes:
         setup = load_setup(name)(load_scenario(name), processes)
         return clock.run(measure(setup, duration))
 
 
 def compare(name, measured, edgelag, confidence):
-    """Predicts a setup with its measured service times, and returns the report."""
+    """Simulates a setup with its measured service times and returns the comparison report."""
     scenario = load_scenario(name)
     path = scenario_path(name)
     settings = {**measured.runs[0].services, "duration": f"{measured.duration}s"}
@@ -164,18 +164,18 @@ def compare(name, measured, edgelag, confidence):
 
     if has_flows(scenario):
         predicted = prediction.flows(edgelag, path, settings, trials)
-        return report.of_flows(scenario, predicted, measured, confidence)
+        return report.from_flows(scenario, predicted, measured, confidence)
 
     predicted = prediction.trials(edgelag, path, settings, trials)
     traffic = None
     if name in WITH_TRAFFIC:
         traffic = prediction.traffic(edgelag, path, settings, trials)
-    return report.of_operations(scenario, predicted, measured, confidence, traffic)
+    return report.from_operations(scenario, predicted, measured, confidence, traffic)
 
 
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except (Refused, MissingProgram) as error:
+    except (UsageError, MissingProgram) as error:
         print(error, file=sys.stderr)
         sys.exit(2)

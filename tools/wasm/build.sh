@@ -1,18 +1,18 @@
 #!/bin/sh
-# Builds the engine for browsers. With it, the pages of `edgelag play` need no server:
+# Builds the WebAssembly engine, which lets `edgelag play` pages run without a server:
 #
 #   rustup target add wasm32-unknown-unknown
 #   tools/wasm/build.sh
 #   edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
 #
-# Arguments go to cargo: where there is no prebuilt standard library, `-Zbuild-std=std,panic_abort`
-# builds it.
+# Forwards its arguments to cargo. Pass `-Zbuild-std=std,panic_abort` if you don't have a prebuilt
+# standard library for the target.
 set -eu
 cd "$(dirname "$0")/../.."
 target=${CARGO_TARGET_DIR:-target/wasm}
 
-# The parser of scenarios and `serde` recurse deeper than the default stack of 1 MiB permits. Less
-# inlining saves bytes.
+# Recursion in the scenario parser and `serde` overflows the default 1 MiB stack. The lower inlining
+# threshold reduces code size.
 stack="-C link-arg=-zstack-size=8388608"
 inlining="-C llvm-args=-inline-threshold=185"
 export CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS="$stack $inlining"

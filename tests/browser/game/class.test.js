@@ -1,4 +1,4 @@
-// What a teacher needs: presenting, the class's drawings, and links to the lessons.
+// Tests the classroom features: presentation mode, student drawings, and lesson links.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,32 +7,32 @@ import { FINISHED } from "../playground/playground.js";
 import { fetchLessons } from "../support/edgelag.js";
 import { Game } from "./game.js";
 
-/** A chat with a broken link, a duplicate link, and a horizontal line for each digit. */
-function chat(digits) {
+/** Builds a chat log with a malformed link, a duplicate, and one flat-line drawing per digit. */
+function chatLog(digits) {
   const message = (digit) => `Ann: https://example.org/#change/${digit.repeat(31)}, thanks`;
   return ["#change/short", ...["A", ...digits].map(message)].join("\n");
 }
 
-/** In the page: whether the thick line passes through this share at 100 seconds. */
-function hasInkAt(share) {
+/** Checks whether the thick median line passes through `fraction` at 100 s. Runs in the page. */
+function hasInkAt(fraction) {
   const chart = new Chart();
   current.layOut();
 
-  // Chromium warns about repeated reads from one canvas.
+  // Copy the pixel to a scratch canvas to avoid Chromium's warning about repeated readbacks.
   const pixel = new OffscreenCanvas(1, 1).getContext("2d");
-  pixel.drawImage(byId("plot"), -Math.floor(chart.x(100)), -Math.floor(chart.y(share)));
+  pixel.drawImage(byId("plot"), -Math.floor(chart.x(100)), -Math.floor(chart.y(fraction)));
   const [red, green, blue] = pixel.getImageData(0, 0, 1, 1).data;
   return `rgb(${red}, ${green}, ${blue})` === chart.ink.ink;
 }
 
-// Expected by hand: the lines are at 0/63, 1/63, …, so the median of the first 60 is 29.5/63.
-test("sixty links make one picture", async (t) => {
+// The lines sit at 0/63, 1/63, and so on, which puts the median of the first 60 at 29.5/63.
+test("merges 60 drawings into one chart", async (t) => {
   const game = await Game.open(t, "?present#draw");
   const { page } = game;
   await page.keyboard.press("PageDown");
   await game.assertSays("your class");
 
-  await game.first("#links").fill(chat(await page.evaluate(() => DIGITS)));
+  await game.first("#links").fill(chatLog(await page.evaluate(() => DIGITS)));
   await game.assertSays("The first 60 of 64 drawings");
   assert.equal(await page.evaluate(hasInkAt, 29.5 / 63), true);
   assert.equal(await page.evaluate(hasInkAt, 31.5 / 63), false);
@@ -49,7 +49,7 @@ test("sixty links make one picture", async (t) => {
   game.assertQuiet();
 });
 
-/** In the page: the "Go deeper" links in all scenes. */
+/** Collects the "Go deeper" links from every scene. Runs in the page. */
 function lessonLinks() {
   return ORDER.flatMap((scene) => {
     go(scene);
@@ -61,7 +61,7 @@ function lessonLinks() {
   });
 }
 
-test("scenes link to lessons that exist", async (t) => {
+test("lesson links are valid", async (t) => {
   const game = await Game.open(t, "");
   const lessons = await fetchLessons(await game.serve(t, ""));
 
@@ -74,7 +74,7 @@ test("scenes link to lessons that exist", async (t) => {
   }
 });
 
-test("a link to a scenario opens the playground", async (t) => {
+test("scenario links open the playground", async (t) => {
   const game = await Game.open(t, "");
   await game.serve(t, "#quickstart");
   await game.page.waitForURL((url) => url.pathname === "/playground");

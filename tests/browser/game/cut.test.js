@@ -1,4 +1,4 @@
-// The scenes with a cut cable, checked against the simulator.
+// Checks the game's network partition (cut cable) scenes against the simulator.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -11,8 +11,8 @@ const CITIES = Object.keys(TRIAL).sort();
 const CATS = "#map [href='#glyph-cat']";
 
 /**
- * Picks a policy in both the game and the simulator, and compares them. Returns how often each
- * picture was read during the cut.
+ * Selects `policy` and asserts that the game matches the simulator. Returns the read count per
+ * picture during the partition.
  */
 async function choosePolicy(game, cutCity, policy) {
   const expected = await trialWithCut(cutCity, policy);
@@ -21,12 +21,12 @@ async function choosePolicy(game, cutCity, policy) {
 
   const counts = { dog: 0, cat: 0, none: 0 };
   for (const [city, reads] of Object.entries(expected)) {
-    const answers = await game.page.evaluate((city) => answersWithCut(city, player.outage), city);
-    assert.deepEqual(toReads(answers), reads);
+    const responses = await game.page.evaluate((city) => answersWithCut(city, player.outage), city);
+    assert.deepEqual(toReads(responses), reads);
 
-    const shown = await game.pictureIn(city);
+    const actual = await game.pictureIn(city);
     for (const { picture } of reads.filter(({ ms }) => ms >= 0 && ms < CUT_MS)) {
-      assert.equal(shown, picture, `${city} shows ${shown} instead of ${picture}`);
+      assert.equal(actual, picture, `${city} shows ${actual} instead of ${picture}`);
       counts[picture] += 1;
     }
   }
@@ -40,10 +40,10 @@ async function choosePolicy(game, cutCity, policy) {
   return counts;
 }
 
-// Expected: the simulator's history. The game also claims that refusing is never stale, and that
-// answering never fails.
+// Expected values come from the simulator's history. This also checks the game's CAP claim: the
+// "refuse" policy never serves stale data, and the "answer" policy never fails a read.
 for (const city of CITIES) {
-  test(`pictures and counts match the simulator when ${city} is cut off`, async (t) => {
+  test(`matches the simulator with ${city} partitioned`, async (t) => {
     const game = await Game.open(t, "#cable", { screen: DARK_PHONE });
     await game.activate(`cut-${city}`);
     await game.activate("next");
@@ -51,14 +51,14 @@ for (const city of CITIES) {
     assert.equal(await game.pictureIn(city), "wait");
     assert.equal(await game.count(".city[data-picture=dog]"), CITIES.length);
 
-    const answering = await choosePolicy(game, city, "answer");
-    assert.ok(answering.cat > 0);
-    assert.equal(answering.none, 0);
+    const answerCounts = await choosePolicy(game, city, "answer");
+    assert.ok(answerCounts.cat > 0);
+    assert.equal(answerCounts.none, 0);
     await game.assertSays("Now try the other.");
 
-    const refusing = await choosePolicy(game, city, "refuse");
-    assert.equal(refusing.cat, 0);
-    assert.ok(refusing.none > 0);
+    const refuseCounts = await choosePolicy(game, city, "refuse");
+    assert.equal(refuseCounts.cat, 0);
+    assert.ok(refuseCounts.none > 0);
     assert.equal(await game.count(CATS), 0);
     await game.assertSays(
       "Serve every request, or never give an old answer: no system can promise both.",
@@ -71,14 +71,14 @@ for (const city of CITIES) {
     assert.equal(await game.count(".city:not([data-picture=dog])"), 0);
     assert.equal(
       await game.text("#names"),
-      `Answer: ${answering.cat} old, none refused. Eventually consistent ` +
-        `Refuse: none old, ${refusing.none} refused. Strongly consistent`,
+      `Answer: ${answerCounts.cat} old, none refused. Eventually consistent ` +
+        `Refuse: none old, ${refuseCounts.none} refused. Strongly consistent`,
     );
     game.assertQuiet();
   });
 }
 
-test("refusing removes the cat as soon as its animation starts", async (t) => {
+test("the refuse policy hides the cat immediately", async (t) => {
   const game = await Game.open(t, "#cable", { endlessMotion: true });
   for (const id of ["cut-NRT", "next", "skip", "answer", "skip"]) await game.activate(id);
   assert.equal(await game.pictureIn("NRT"), "cat");
@@ -90,7 +90,7 @@ test("refusing removes the cat as soon as its animation starts", async (t) => {
   await game.assertShows("#counts", " 0 old");
 });
 
-/** In the page: the cities that each cable touches, from its start to its end. */
+/** Lists the cities each cable touches, in path order. Runs in the page. */
 function citiesOnCables() {
   const stage = byId("stage").getBoundingClientRect();
   const ringWidth = 5;
@@ -105,12 +105,12 @@ function citiesOnCables() {
   }
 
   return [...byId("cables").querySelectorAll("path")].map((cable) => {
-    const touched = new Set();
+    const cityIds = new Set();
     for (let length = 0; length < cable.getTotalLength(); length += 2) {
       const city = cityAt(cable.getPointAtLength(length));
-      if (city) touched.add(city.id);
+      if (city) cityIds.add(city.id);
     }
-    return [...touched];
+    return [...cityIds];
   });
 }
 
@@ -121,8 +121,8 @@ const SCREENS = [
   { ...DESKTOP, name: "tablet", width: 768, height: 1024 },
 ];
 
-// Expected: cities.toml, where each cache asks only Paris. A cable that passes behind a city would
-// look like a route through it.
+// cities.toml is a star topology centered on Paris. A cable drawn behind a third city would
+// wrongly suggest that traffic is routed through that city.
 for (const screen of SCREENS) {
   test(`each cable joins Paris and one city on a ${screen.name}`, async (t) => {
     const game = await Game.open(t, "#cable", { screen });
@@ -134,7 +134,7 @@ for (const screen of SCREENS) {
   });
 }
 
-// Expected: cities.toml has no purges, so the first thing to move is a request from a city.
+// Without purges, the caches in cities.toml are pull-only, so the first message must be a request.
 test("a picture travels only after a request", async (t) => {
   const game = await Game.open(t, "#heal", { endlessMotion: true });
   await game.assertSays("Paris sends nothing by itself.");

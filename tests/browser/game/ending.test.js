@@ -1,4 +1,4 @@
-// The last scene and its links.
+// Tests the game's final scene and its lesson links.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,7 +14,7 @@ const CACHE_LESSONS = [
   "08-my-own-write",
 ];
 
-test("the ending names edgelag and links to the lessons about caches", async (t) => {
+test("the ending credits edgelag and links to the cache lessons", async (t) => {
   const game = await Game.open(t, "#end", { screen: DARK_PHONE });
   const links = game.page.locator("#next-lessons a");
   await game.assertShows("#ending", "part of edgelag");
@@ -24,7 +24,7 @@ test("the ending names edgelag and links to the lessons about caches", async (t)
   const lessons = await fetchLessons(await game.serve(t, "#end"));
   assert.equal(await game.text("#without-playground"), "");
   assert.equal(await game.count("#first-lesson[href$='#01-how-eventual']"), 1);
-  const names = await links.evaluateAll((all) => all.map((link) => link.hash.slice(1)));
+  const names = await links.evaluateAll((anchors) => anchors.map((link) => link.hash.slice(1)));
   assert.deepEqual(names, CACHE_LESSONS);
 
   await links.first().click();

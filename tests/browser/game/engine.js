@@ -1,36 +1,37 @@
-// The simulator's results for the world on the game's maps.
+// Provides ground truth for the game's maps by running the same system through the simulator.
 //
-// A trial maps each city to its reads in time order, starting with its first fetch of the cat. A
-// read has `ms` since the change, and a `picture`: "cat", "dog", or "none" if it failed.
+// A trial maps each city to its reads in chronological order, from its first fetch of the cat (the
+// old value). Each read is `{ ms, picture }`, where `ms` is relative to the write of the dog (the
+// new value) and `picture` is "cat", "dog", or "none" for a failed read.
 
-import { Folder, csvRows, repositoryFile } from "../support/edgelag.js";
+import { TempDir, csvRows, repositoryFile } from "../support/edgelag.js";
 
 const CITIES = repositoryFile("tests/browser/game/cities.toml");
 const CHANGE = repositoryFile("tests/browser/game/change.csv");
 
-/** When change.csv writes the dog. */
+/** Timestamp of the dog write in change.csv. */
 const CHANGE_MS = 130_000;
 
-/** A cut starts with the change and lasts this long. */
+/** Partition duration, starting at `CHANGE_MS`. */
 export const CUT_MS = 10_000;
 
-/** What a city does when it can't reach Paris, by the ID of the policy's button. */
+/** Cache settings for each partition policy, keyed by button ID. */
 const POLICY_CACHES = {
   answer: '{ ttl = "0s", stale_if_error = "1h" }',
   refuse: '{ ttl = "0s" }',
 };
 
-/** The trial behind the first scenes, in which cities cache for a minute. */
+/** The baseline trial for the opening scenes, with a 60 s TTL. */
 export const TRIAL = await simulate({ "cities.toml": CITIES });
 
-/** Replays the trial's reads while cities ask Paris every time and one of them is cut off. */
+/** Replays the reads in `TRIAL` with a zero TTL and `city` partitioned from Paris. */
 export function trialWithCut(city, policy) {
-  // The random reads depend on the warm-up, which depends on the cache. A trace pins them.
+  // Cache settings affect the warm-up, which shifts the random arrivals. Pin them with a trace.
   const replay = 'trace = { file = "reads.csv", unit = "ms", start = "0" }';
   const scenario = CITIES.replace('arrivals.poisson = "1/s"', replay)
     .replace("per_location = true", "")
     .replace('{ ttl = "60s" }', POLICY_CACHES[policy])
-    // In the game, a fetch fails instantly. Otherwise reads after the cut would join it and fail.
+    // Fail fast, as the game does, or reads after the partition would coalesce onto a doomed fetch.
     .replace('timeout = "2s"', 'timeout = "1ms"');
 
   const fault = `
@@ -52,8 +53,8 @@ function toTrace(trial) {
 }
 
 async function simulate(files) {
-  const folder = new Folder({ ...files, "change.csv": CHANGE });
-  const history = csvRows(await folder.run("history export cities.toml"));
+  const dir = new TempDir({ ...files, "change.csv": CHANGE });
+  const history = csvRows(await dir.run("history export cities.toml"));
   history.sort((a, b) => a.start_ns - b.start_ns);
 
   const trial = {};

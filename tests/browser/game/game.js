@@ -1,34 +1,34 @@
-// "Catch the old value" in a browser. Functions passed to `evaluate` use the game's globals.
+// Page object for the "Catch the old value" game. `evaluate` callbacks use the game's globals.
 //
-// These tests count frames instead of retrying. Motion is either reduced or skipped, and retrying
-// would hide an animation that plays anyway.
+// Assertions wait a fixed number of frames instead of polling. Tests always disable or skip
+// animations, and polling would mask one that plays anyway.
 
 import { assertIncludes } from "../support/assert.js";
 import { DESKTOP, Tab, collapseSpaces } from "../support/browser.js";
-import { Folder } from "../support/edgelag.js";
+import { TempDir } from "../support/edgelag.js";
 
-/** The positions of the TTL slider, in seconds. */
+/** The TTL at each slider stop, in seconds. */
 export const SLIDER_TTLS = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
-const folder = new Folder();
-await folder.run("play -o catch.html");
-const FILE_URL = folder.url("catch.html");
+const dir = new TempDir();
+await dir.run("play -o catch.html");
+const FILE_URL = dir.url("catch.html");
 
-/** In the page: frames keep coming, but no time passes between them. */
-function stopTheClock() {
+/** Freezes animation time by giving every frame a timestamp of 0. Runs in the page. */
+function freezeClock() {
   const request = requestAnimationFrame;
-  window.requestAnimationFrame = (frame) => request(() => frame(0));
+  window.requestAnimationFrame = (callback) => request(() => callback(0));
 }
 
 export class Game extends Tab {
   /**
-   * Opens the game as a file, with `suffix` after its URL. With `endlessMotion`, animations start
-   * but only end when skipped. Otherwise the user prefers reduced motion.
+   * Opens the standalone game file, appending `suffix` to its URL. Emulates reduced motion unless
+   * `endlessMotion` is set, in which case animations stall until they are skipped.
    */
   static async open(t, suffix, { screen = DESKTOP, endlessMotion = false, hasTouch = false } = {}) {
     const reducedMotion = endlessMotion ? "no-preference" : "reduce";
     const game = await Game.blank(t, screen, { reducedMotion, hasTouch });
-    if (endlessMotion) await game.page.addInitScript(stopTheClock);
+    if (endlessMotion) await game.page.addInitScript(freezeClock);
     await game.restart(suffix);
     return game;
   }
@@ -38,21 +38,21 @@ export class Game extends Tab {
     await this.settle();
   }
 
-  /** Switches to a served game, which has an engine and a playground. Returns the server's URL. */
+  /** Reopens the game from a server, which adds the engine and playground. Returns the base URL. */
   async serve(t, suffix) {
-    const server = await folder.serve(t);
+    const server = await dir.serve(t);
     await this.page.goto(server + suffix);
     return server;
   }
 
-  /** Without motion, a scene is complete after three frames. */
+  /** Waits three frames, long enough for a scene with no animation to finish rendering. */
   async settle() {
     await this.page.evaluate(async () => {
       for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
     });
   }
 
-  /** Clicks an element, even if another one covers its center. */
+  /** Dispatches a click directly, so it works even if the element is obscured. */
   async activate(id) {
     await this.first(`#${id}`).dispatchEvent("click");
     await this.settle();
@@ -63,10 +63,10 @@ export class Game extends Tab {
     await this.settle();
   }
 
-  /** The text of the first match once the scene has settled, or "" if it is hidden. */
+  /** Lets the scene settle, then returns the first match's text, or "" if it is hidden. */
   async text(selector) {
     await this.settle();
-    // Animations replace elements on every frame, so find and read the element in one step.
+    // Query and read atomically, because animations replace elements on every frame.
     const text = await this.page.evaluate((selector) => {
       const element = document.querySelector(selector);
       return element.checkVisibility({ visibilityProperty: true }) ? element.innerText : "";
@@ -79,13 +79,13 @@ export class Game extends Tab {
     return glyph.replace("#glyph-", "");
   }
 
-  async assertShows(selector, words) {
-    assertIncludes(await this.text(selector), words);
+  async assertShows(selector, expected) {
+    assertIncludes(await this.text(selector), expected);
   }
 
-  /** The two lines at the top contain these words. */
-  async assertSays(words) {
-    await this.assertShows("header", words);
+  /** Asserts that the two-line header contains `expected`. */
+  async assertSays(expected) {
+    await this.assertShows("header", expected);
   }
 
   assertQuiet() {
@@ -94,7 +94,7 @@ export class Game extends Tab {
   }
 }
 
-/** Converts responses from the game's cache to the reads that engine.js returns. */
-export function toReads(answers) {
-  return answers.map(({ time, picture }) => ({ ms: Math.round(time * 1000), picture }));
+/** Converts the game's cache responses to the read format used by engine.js. */
+export function toReads(responses) {
+  return responses.map(({ time, picture }) => ({ ms: Math.round(time * 1000), picture }));
 }

@@ -1,6 +1,6 @@
-// The same moves with a mouse, a finger or a keyboard.
+// Mouse, touch, and keyboard drivers with a common interface, so one playthrough tests all three.
 
-/** No scene has this many focusable elements. */
+/** Exceeds the number of focusable elements in any scene. */
 const MAX_TAB_PRESSES = 49;
 
 export class Keyboard {
@@ -14,7 +14,7 @@ export class Keyboard {
     await this.keyboard.press("Enter");
   }
 
-  /** The sliders are 20 seconds apart and move in steps of 5%. */
+  /** Enters the correct curve on the sliders, which are 20 s apart and move in 5% steps. */
   async drawTrueLine() {
     const up = (steps) => Array(steps).fill("ArrowUp");
     for (const keys of [up(7), up(13), ["End"], ["End"], ["End"], ["End"]]) {
@@ -23,18 +23,18 @@ export class Keyboard {
     }
   }
 
-  /** The game must have focused the slider. */
+  /** Sets the TTL to zero. Relies on the game to focus the slider. */
   async slideToZero() {
     await this.keyboard.press("Home");
   }
 
-  /** The game must have focused the cable. */
+  /** Cuts the cable with Enter. Relies on the game to focus the cable. */
   async cutSuggestedCable() {
     await this.keyboard.press("Enter");
   }
 }
 
-/** Points are in viewport pixels. */
+/** Base class for mouse and touch input. Coordinates are in viewport pixels. */
 class Pointer {
   constructor(game) {
     this.page = game.page;
@@ -46,12 +46,12 @@ class Pointer {
   /** @abstract */
   async swipe(_points) {}
 
-  /** Taps by position: a locator's click would scroll to an element that is out of reach. */
+  /** Taps by coordinates, since a locator click would auto-scroll and mask an off-screen target. */
   async choose(id) {
     await this.tap(await this.#pointOn(id, 0.5));
   }
 
-  /** Draws a straight line from nobody now to everybody after a minute. The game extends it. */
+  /** Draws a straight line from 0% at 0 s to 100% at 60 s. The game fills in the rest. */
   async drawTrueLine() {
     const points = await this.page.evaluate(() => {
       const chart = new Chart();
@@ -102,7 +102,7 @@ export class Finger extends Pointer {
     await this.page.touchscreen.tap(x, y);
   }
 
-  /** Playwright's touchscreen can only tap, so this uses the DevTools protocol. */
+  /** Swipes through the DevTools protocol, since Playwright's touchscreen only supports taps. */
   async swipe([start, ...rest]) {
     const session = await this.page.context().newCDPSession(this.page);
     const touch = (type, ...touchPoints) =>
@@ -110,7 +110,7 @@ export class Finger extends Pointer {
 
     await touch("touchStart", start);
     for (const point of rest) await touch("touchMove", point);
-    // Lifting a moving finger starts a fling, and the next tap would only stop that.
+    // Pause before lifting to avoid a fling, which would swallow the next tap.
     await this.page.waitForTimeout(200);
     await touch("touchEnd");
   }

@@ -1,4 +1,4 @@
-// The README's screenshot of the game. `SNAPSHOTS=overwrite` retakes it.
+// Captures the game screenshot for the README. Set `SNAPSHOTS=overwrite` to update the file.
 
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
@@ -10,11 +10,14 @@ import { Game } from "./game.js";
 const FILE = repositoryPath("docs/src/images/game.png");
 const MAX_BYTES = 120_000;
 
-/** Narrow enough to stay readable on a phone. Its background stands out on white and dark pages. */
+/** A viewport narrow enough to read on a phone, in a theme that shows up on white or dark pages. */
 const SCREEN = { name: "screenshot", width: 680, height: 510, colorScheme: "light" };
 
-/** In the page: asks every city in the last second with a cat, and ends with the cat's city. */
-async function askAllCities() {
+/**
+ * Queries every city during the last second in which one is still stale, finishing on that city.
+ * Runs in the page.
+ */
+async function queryAllCities() {
   let now = 0;
   performance.now = () => now;
   await map.onCity(TOKYO);
@@ -22,19 +25,19 @@ async function askAllCities() {
   const hasCat = (city, time) => answerAt(city, time, [time]).picture === "cat";
   const seconds = [...Array(SPAN).keys()];
   const time = seconds.findLast((time) => CACHES.some((city) => hasCat(city, time)));
-  const last = CACHES.find((city) => hasCat(city, time));
+  const staleCity = CACHES.find((city) => hasCat(city, time));
   now = 1000 * (time - FIRST_QUESTION);
-  for (const city of [...CACHES, last]) await map.onCity(city);
+  for (const city of [...CACHES, staleCity]) await map.onCity(city);
 
-  markCities("named", [last, PARIS]);
+  markCities("named", [staleCity, PARIS]);
   /** @type {HTMLElement} */ (document.activeElement).blur();
 }
 
-// Pixels depend on the installed fonts, so this checks only the scene and the file size.
+// Rendering varies with the installed fonts, so check the scene and file size instead of pixels.
 test("the screenshot shows old and new values at once", async (t) => {
   const game = await Game.open(t, "#ask", { screen: SCREEN });
   await game.assertSays("What does Tokyo see?");
-  await game.page.evaluate(askAllCities);
+  await game.page.evaluate(queryAllCities);
   await game.assertSays("still sees the cat!");
   assert.ok((await game.count(".city[data-picture=dog]")) > 1);
   assert.equal(await game.count(".city[data-picture=cat]"), 1);

@@ -1,5 +1,5 @@
-// Plays the whole story with each input device. Expected: the game's script, and the trial that
-// truth.test.js and cut.test.js check.
+// Plays the game end to end with each input device. Expected values come from the game's script
+// and from the trial verified by truth.test.js and cut.test.js.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,31 +8,31 @@ import { DARK_PHONE, DESKTOP } from "../support/browser.js";
 import { Game } from "./game.js";
 import { Finger, Keyboard, Mouse } from "./inputs.js";
 
-/** Not 100, because the true line starts at 1/61 and the sliders move in steps of 5%. */
+/** Leaves a margin below 100: the true curve starts at 1/61, and the sliders move in 5% steps. */
 const GOOD_SCORE = 95;
 
-/** With `skip`, animations never end by themselves, so every one of them must be skippable. */
+/** Entries with `skip` run on a frozen clock, which proves that every animation is skippable. */
 const PLAYTHROUGHS = [
   {
-    name: "a mouse plays all scenes and skips with the button",
+    name: "plays by mouse, skipping with the button",
     screen: DESKTOP,
     Input: Mouse,
     skip: (input) => input.choose("skip"),
   },
   {
-    name: "a finger plays all scenes and skips with a tap",
+    name: "plays by touch, skipping with a tap",
     screen: DARK_PHONE,
     Input: Finger,
-    // On a map, this taps a city, which must not react.
+    // In map scenes the tap lands on a city, which must ignore it.
     skip: (input) => input.choose("LOS"),
   },
   {
-    name: "a keyboard plays all scenes and skips with Escape",
+    name: "plays by keyboard, skipping with Escape",
     screen: DESKTOP,
     Input: Keyboard,
     skip: (input) => input.keyboard.press("Escape"),
   },
-  { name: "with reduced motion there is nothing to skip", screen: DARK_PHONE, Input: Keyboard },
+  { name: "plays without animation under reduced motion", screen: DARK_PHONE, Input: Keyboard },
 ];
 
 class Playthrough {
@@ -84,33 +84,33 @@ class Playthrough {
     await this.step("next", "You caught the old value.");
     await this.step("send", "You caught the old value.");
 
-    // The friend starts at the beginning, and the link carries the drawing.
+    // The shared link opens on the first scene and includes the sender's drawing.
     await game.load(await game.first("#link").inputValue());
     await game.assertSays("Your friend drew a curve.");
     const score = await game.page.evaluate(() => pointsOf(player.friend));
     assert.ok(score >= GOOD_SCORE, `${score} points`);
   }
 
-  async step(id, words) {
+  async step(id, expected) {
     await this.input.choose(id);
-    await this.assertArrived(words);
+    await this.assertArrived(expected);
   }
 
-  async animatedStep(id, words) {
+  async animatedStep(id, expected) {
     await this.input.choose(id);
     if (this.skip) {
       await this.game.assertShows("#skip", "Skip");
       const header = await this.game.text("header");
-      assert.ok(!header.includes(words), `"${words}" appears before the animation ends`);
+      assert.ok(!header.includes(expected), `"${expected}" appears before the animation ends`);
       await this.skip(this.input);
     }
-    await this.assertArrived(words);
+    await this.assertArrived(expected);
   }
 
-  /** The words are shown, no animation is running, and the scene fits the screen. */
-  async assertArrived(words) {
+  /** Asserts that the header shows `expected`, no animation is running, and nothing overflows. */
+  async assertArrived(expected) {
     const { game } = this;
-    await game.assertSays(words);
+    await game.assertSays(expected);
     assert.equal(await game.text("#skip"), "");
 
     const size = await game.page.evaluate(() => {
@@ -148,10 +148,10 @@ test("each scene has a URL", async (t) => {
     heal: "Tokyo must ask.",
     end: "You caught",
   };
-  for (const [scene, words] of Object.entries(scenes)) {
+  for (const [scene, expected] of Object.entries(scenes)) {
     await game.restart(`#${scene}`);
-    await game.assertSays(words);
-    // This file has no playground to link to.
+    await game.assertSays(expected);
+    // The standalone file has no playground to link to.
     assert.equal(await game.count("#more a"), 0);
   }
   game.assertQuiet();

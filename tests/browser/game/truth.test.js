@@ -1,33 +1,33 @@
-// The first six scenes, checked against the simulator: the cache rule, the formulas and the text.
+// Checks the cache logic, formulas, and text in the game's first six scenes against the simulator.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { assertNear, eventually } from "../support/assert.js";
-import { Folder, csvRows, repositoryFile } from "../support/edgelag.js";
+import { TempDir, csvRows, repositoryFile } from "../support/edgelag.js";
 import { TRIAL } from "./engine.js";
 import { Game, SLIDER_TTLS, toReads } from "./game.js";
 
-/** When the scene `why` takes place. */
+/** Time of the `why` scene, relative to the write. */
 const WHY_MS = 20_000;
 
-/** What a city's latest read returned. */
+/** Returns the picture that `city` last read at or before `ms`. */
 function pictureAt(city, ms) {
   return TRIAL[city].findLast((read) => read.ms <= ms).picture;
 }
 
-test("every read on the maps matches the simulator's history", async (t) => {
+test("map reads match the simulator's history", async (t) => {
   const { page } = await Game.open(t, "");
   assert.equal(await page.evaluate(() => CACHES.length), Object.keys(TRIAL).length);
 
   for (const [city, reads] of Object.entries(TRIAL)) {
-    const answers = await page.evaluate((city) => answersUntil(city, Infinity), city);
-    assert.deepEqual(toReads(answers), reads);
+    const responses = await page.evaluate((city) => answersUntil(city, Infinity), city);
+    assert.deepEqual(toReads(responses), reads);
   }
 });
 
-// Expected: the simulator's history, in which every city has the dog after a minute.
-test("cities that were asked earlier don't keep their cat", async (t) => {
+// In the simulator's history, every city converges on the dog within a minute.
+test("previously queried cities don't stay stale", async (t) => {
   const game = await Game.open(t, "#ask");
   const setClock = (ms) =>
     game.page.evaluate((ms) => {
@@ -44,7 +44,7 @@ test("cities that were asked earlier don't keep their cat", async (t) => {
   assert.equal(await game.pictureIn("NRT"), pictureAt("NRT", 70_000));
 });
 
-test("each cat's story matches the simulator's history to the second", async (t) => {
+test("stale read explanations match the simulator to the second", async (t) => {
   const game = await Game.open(t, "#why");
 
   for (const [city, reads] of Object.entries(TRIAL)) {
@@ -56,7 +56,7 @@ test("each cat's story matches the simulator's history to the second", async (t)
       continue;
     }
 
-    // The story has four numbers: when the cat was stored, 0, 20, and the seconds left.
+    // The explanation contains four numbers: the cache fill time, 0, 20, and the remaining TTL.
     const seconds = (await game.text(".story")).match(/\d+/g).map(Number);
     const storedMs = -1000 * seconds[0];
     const expiryMs = WHY_MS + 1000 * seconds[3];
@@ -71,30 +71,30 @@ test("each cat's story matches the simulator's history to the second", async (t)
   game.assertQuiet();
 });
 
-/** In the page: the readers that the chart paints next. */
+/** Forces a repaint and captures the readers that the chart draws. Runs in the page. */
 function paintedReaders() {
-  const painted = [];
+  const readers = [];
   const { paint } = Readers.prototype;
   Readers.prototype.paint = function (options) {
     Readers.prototype.paint = paint;
-    painted.push(...this.all);
+    readers.push(...this.all);
     paint.call(this, options);
   };
   current.layOut();
 
-  const simulated = simulation.answers.get(player.ttl);
-  return painted.map(({ number, time, answer }) => ({
+  const simulatedResponses = simulation.answers.get(player.ttl);
+  return readers.map(({ number, time, answer }) => ({
     time,
     seesDog: answer.picture === "dog",
     waits: answer.source === "paris",
-    isSimulated: answer === simulated[number],
+    isSimulated: answer === simulatedResponses[number],
     line: shareOfDogs(time, player.ttl),
   }));
 }
 
-// Expected: the text and the line on the screen. A count among 1,000 readers has a standard
-// deviation of at most 16, and the tolerance is four standard deviations.
-test("simulated readers fit the text and the line", async (t) => {
+// Expected values come from the on-screen text and curve. The tolerance is 4σ, and a count over
+// 1,000 readers has σ ≤ 16.
+test("simulated readers match the text and curve", async (t) => {
   const game = await Game.open(t, "");
   const { page } = game;
   await game.serve(t, "#keep");
@@ -122,15 +122,15 @@ test("simulated readers fit the text and the line", async (t) => {
     assertNear(dogs, expectedDogs, 64, `dogs at TTL ${ttl}`);
 
     const waiting = readers.filter((reader) => reader.waits).length;
-    const share = 1 / (Number(ttl) + 1);
-    const deviation = Math.sqrt(1000 * share * (1 - share));
-    assert.ok(Math.abs(waiting - 1000 * share) <= 4 * deviation, `TTL ${ttl}: ${waiting} wait`);
+    const missRatio = 1 / (Number(ttl) + 1);
+    const stdDev = Math.sqrt(1000 * missRatio * (1 - missRatio));
+    assert.ok(Math.abs(waiting - 1000 * missRatio) <= 4 * stdDev, `TTL ${ttl}: ${waiting} wait`);
   }
   game.assertEmptyConsole();
 });
 
-// Expected by hand: the last cat expires after the TTL, and one reader in TTL + 1 waits. So 10 and
-// 20 seconds meet both goals, and the slider starts elsewhere.
+// Staleness is bounded by the TTL, and the miss ratio is 1 / (TTL + 1). Only the 10 s and 20 s
+// stops meet both goals, and the slider starts on neither.
 test("goals are marked done exactly when they hold", async (t) => {
   const game = await Game.open(t, "#keep");
   await game.assertShows("#goals", "Goal: everyone sees the dog");
@@ -148,16 +148,16 @@ test("goals are marked done exactly when they hold", async (t) => {
 
 const SAMPLE_SIZE = 10_000;
 
-/** In the page: the shares of `size` readers that see the dog, and that wait for Paris. */
+/** Samples `size` readers and returns the fresh read and cache miss fractions. Runs in the page. */
 function sampleReaders({ size, time, ttl }) {
-  const answers = Array.from({ length: size }, (_, number) => answerToReader(number, time, ttl));
+  const responses = Array.from({ length: size }, (_, number) => answerToReader(number, time, ttl));
   return {
-    dogs: answers.filter(({ picture }) => picture === "dog").length / size,
-    waiting: answers.filter(({ source }) => source === "paris").length / size,
+    dogs: responses.filter(({ picture }) => picture === "dog").length / size,
+    waiting: responses.filter(({ source }) => source === "paris").length / size,
   };
 }
 
-async function assertSameDogs(page, ttl, visibility) {
+async function assertFreshnessMatches(page, ttl, visibility) {
   const probes = visibility.filter((row) => row.source === "probe" && row.location === "NRT");
   assert.ok(probes.length >= 6);
 
@@ -170,7 +170,7 @@ async function assertSameDogs(page, ttl, visibility) {
   }
 }
 
-async function assertSameWaiting(page, ttl, summary) {
+async function assertMissRatioMatches(page, ttl, summary) {
   const hits = summary.find((row) => row.metric === "hit_ratio" && row.location === "*");
   const missRatio = 1 - hits.value;
   const formula = await page.evaluate((ttl) => 1 / readsPerFetch(ttl), ttl);
@@ -180,16 +180,16 @@ async function assertSameWaiting(page, ttl, summary) {
   assertNear(waiting, missRatio, 4 * Math.sqrt(missRatio / SAMPLE_SIZE), "waiting readers");
 }
 
-// Expected: the simulator's probes and hit ratio. It follows about 9,000 writes, and the game asks
-// 10,000 readers. The tolerance is four standard errors, each at most 0.0053.
+// Expected values come from the simulator's probes and hit ratio. With about 9,000 probed writes
+// and 10,000 game readers, each standard error is at most 0.0053. The tolerance is four times that.
 for (const ttl of [5, 60]) {
-  test(`lines and readers agree with the simulator at a TTL of ${ttl} s`, async (t) => {
+  test(`curves and readers match the simulator with a ${ttl} s TTL`, async (t) => {
     const scenario = repositoryFile("tests/browser/game/many-pictures.toml");
-    const folder = new Folder({ "many.toml": scenario.replace('"60s"', `"${ttl}s"`) });
-    await folder.run("run many.toml -o out -q");
+    const dir = new TempDir({ "many.toml": scenario.replace('"60s"', `"${ttl}s"`) });
+    await dir.run("run many.toml -o out -q");
 
     const { page } = await Game.open(t, "");
-    await assertSameDogs(page, ttl, csvRows(folder.read("out/visibility.csv")));
-    await assertSameWaiting(page, ttl, csvRows(folder.read("out/summary.csv")));
+    await assertFreshnessMatches(page, ttl, csvRows(dir.read("out/visibility.csv")));
+    await assertMissRatioMatches(page, ttl, csvRows(dir.read("out/summary.csv")));
   });
 }

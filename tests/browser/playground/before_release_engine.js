@@ -1,4 +1,5 @@
-// Needs the engine from tools/wasm/build.sh, so only tools/before-release.sh runs this file.
+// Tests the WebAssembly engine. Requires tools/wasm/build.sh, so only tools/before-release.sh runs
+// this file.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +7,7 @@ import { test } from "node:test";
 import { repositoryFile, repositoryPath } from "../support/edgelag.js";
 import { Playground } from "./playground.js";
 
-test("a page with the WebAssembly engine shows the same report as the server", async (t) => {
+test("the WebAssembly and native engines produce the same report", async (t) => {
   const files = { "mine.toml": repositoryFile("scenarios/quickstart.toml") };
   const playground = await Playground.open(t, { files });
 
@@ -22,8 +23,8 @@ test("a page with the WebAssembly engine shows the same report as the server", a
   assert.match(native.evidence, /<svg/);
 
   const engine = repositoryPath("target/wasm/engine.wasm");
-  await playground.folder.run("play mine.toml -o page.html --engine", { args: [engine] });
-  await playground.load(playground.folder.url("page.html"));
+  await playground.dir.run("play mine.toml -o page.html --engine", { args: [engine] });
+  await playground.load(playground.dir.url("page.html"));
   assert.deepEqual(await reportAfterChange(), native);
   playground.assertEmptyConsole();
 });

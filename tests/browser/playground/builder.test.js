@@ -1,4 +1,4 @@
-// Building a system by clicking.
+// Tests the point-and-click system builder.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,26 +6,26 @@ import { deflateRawSync } from "node:zlib";
 
 import { assertIncludes } from "../support/assert.js";
 import { DARK_PHONE, DESKTOP, collapseSpaces } from "../support/browser.js";
-import { Folder, SMALL, repositoryFile } from "../support/edgelag.js";
+import { SMALL, TempDir, repositoryFile } from "../support/edgelag.js";
 import { Playground } from "./playground.js";
 
-/** Downloads the scenario, runs it on the command line, and compares the results with the page. */
-async function assertSameAsCommand(playground) {
+/** Asserts that running the downloaded scenario through the CLI reproduces the page's results. */
+async function assertMatchesCli(playground) {
   const table = await playground.download("#csv");
   await playground.first("#text-tab").click();
-  const folder = new Folder({ "my-system.toml": await playground.download("#toml") });
+  const dir = new TempDir({ "my-system.toml": await playground.download("#toml") });
   await playground.first("#charts-tab").click();
 
-  const output = await folder.run("run my-system.toml -o out", { exitCodes: [0, 1, 3] });
+  const output = await dir.run("run my-system.toml -o out", { exitCodes: [0, 1, 3] });
   assert.equal(
     `Summary ${await playground.text("#summary")}`,
     collapseSpaces(output.split("\n\n")[1]),
   );
-  assert.ok(table === folder.read("out/summary.csv"), "the estimates differ");
+  assert.ok(table === dir.read("out/summary.csv"), "the estimates differ");
 }
 
 for (const screen of [DESKTOP, DARK_PHONE]) {
-  test(`a quorum is built, cached and partitioned on a ${screen.name}`, async (t) => {
+  test(`builds, caches, and partitions a quorum system on a ${screen.name}`, async (t) => {
     const playground = await Playground.open(t, { screen });
     const staleTile = () => playground.text("#tiles li:has-text('Stale reads')");
 
@@ -48,7 +48,7 @@ for (const screen of [DESKTOP, DARK_PHONE]) {
     assert.match(asia, /Writes\s+(9\d|100)[\d.]*% failed/);
     assert.doesNotMatch(others, /failed/);
 
-    await assertSameAsCommand(playground);
+    await assertMatchesCli(playground);
     playground.assertQuiet();
   });
 }
@@ -63,12 +63,12 @@ test("the playground reproduces the published results", async (t) => {
   playground.assertQuiet();
 });
 
-test("the keyboard changes the system, Back undoes it, and the link restores it", async (t) => {
+test("keyboard edits can be undone with Back and restored by link", async (t) => {
   const playground = await Playground.open(t);
   const { page } = playground;
   const first = await playground.text("#summary");
 
-  // The second key works only if the focus has survived the first change.
+  // The second keypress verifies that the control keeps focus across a change.
   await playground.first("[name=Replication]:checked").press("ArrowRight");
   await playground.waitForRun();
   await page.keyboard.press("ArrowRight");
@@ -88,7 +88,7 @@ test("the keyboard changes the system, Back undoes it, and the link restores it"
   playground.assertQuiet();
 });
 
-/** In the page: holds back the next link that is compressed or decompressed, until `release`. */
+/** Stalls the next link compression or decompression until `release()`. Runs in the page. */
 function holdNextLink() {
   const { arrayBuffer } = Response.prototype;
   let onHeld, release;
@@ -111,7 +111,7 @@ const LINK_ACTIONS = {
 };
 
 for (const [name, act] of Object.entries(LINK_ACTIONS)) {
-  test(`a link that is still being ${name} does not undo a later navigation`, async (t) => {
+  test(`navigation supersedes a link still being ${name}`, async (t) => {
     const playground = await Playground.open(t);
     const { page } = playground;
     await playground.choose("Cache TTL", "10s");
@@ -119,11 +119,11 @@ for (const [name, act] of Object.entries(LINK_ACTIONS)) {
 
     const link = await page.evaluateHandle(holdNextLink);
     await act(playground);
-    await link.evaluate((it) => it.held);
+    await link.evaluate((gate) => gate.held);
     await playground.goTo("quickstart");
     const summary = await playground.text("#summary");
 
-    await link.evaluate((it) => it.release());
+    await link.evaluate((gate) => gate.release());
     await playground.waitForRun();
     assert.equal(await playground.text("#summary"), summary);
     assert.equal(await page.evaluate(() => location.hash), "#quickstart");
@@ -131,7 +131,7 @@ for (const [name, act] of Object.entries(LINK_ACTIONS)) {
   });
 }
 
-test("an impossible choice is explained, and the control returns to the scenario", async (t) => {
+test("explains and reverts an invalid choice", async (t) => {
   const playground = await Playground.open(t);
   await playground.choose("Replicas", "Frankfurt");
   await playground.choose("Replicas", "Washington");
@@ -141,36 +141,37 @@ test("an impossible choice is explained, and the control returns to the scenario
 });
 
 /**
- * In the page: clicks at an uneven pace, so that earlier results arrive in between. Returns what was
- * wrong with results while they were shown as current.
+ * Fuzzes the controls with random delays, so that clicks race with earlier runs' results. Returns
+ * any problems seen while the page claimed to be up to date. Runs in the page.
  */
 async function clickAtRandom(count) {
   let state = 7;
   const pick = (items) => items[(state = (state * 48271) % 2147483647) % items.length];
-  const all = (selector) => [...document.querySelectorAll(selector)];
+  const queryAll = (selector) => [...document.querySelectorAll(selector)];
 
-  const faults = new Set();
+  const problems = new Set();
   new MutationObserver(() => {
     const { state } = document.documentElement.dataset;
     if (state === "outdated") return;
-    if (state === "failed") faults.add(document.querySelector("#errors").textContent);
+    if (state === "failed") problems.add(document.querySelector("#errors").textContent);
 
-    const drawn = all("#map .chart:last-child [data-location]").filter((it) =>
-      /\bclients\b/.test(it.textContent),
+    const clientMarkers = queryAll("#map .chart:last-child [data-location]").filter((marker) =>
+      /\bclients\b/.test(marker.textContent),
     );
-    const shown = drawn
-      .map((it) => it.dataset.location.replace(/ ×.*/, ""))
+    const mapClients = clientMarkers
+      .map((marker) => marker.dataset.location.replace(/ ×.*/, ""))
       .sort()
       .join();
-    const chosen = all("[name=Clients]:checked")
-      .map((it) => it.value)
+    const selectedClients = queryAll("[name=Clients]:checked")
+      .map((input) => input.value)
       .sort()
       .join();
-    if (shown !== chosen) faults.add(`the map has ${shown}, but the controls have ${chosen}`);
+    if (mapClients !== selectedClients)
+      problems.add(`the map has ${mapClients}, but the controls have ${selectedClients}`);
   }).observe(document.documentElement, { subtree: true, childList: true, attributes: true });
 
   for (let click = 0; click < count; click += 1) {
-    const input = pick(all("#controls :is(fieldset input, select, [data-label$=TTL] input)"));
+    const input = pick(queryAll("#controls :is(fieldset input, select, [data-label$=TTL] input)"));
     if (input.matches("select")) {
       input.value = pick([...input.querySelectorAll(":enabled")]).value;
       input.dispatchEvent(new Event("change", { bubbles: true }));
@@ -182,23 +183,23 @@ async function clickAtRandom(count) {
     }
     await new Promise((resolve) => setTimeout(resolve, pick([0, 0, 20, 100, 300, 900])));
   }
-  return [...faults];
+  return [...problems];
 }
 
-test("a hundred random clicks never leave a blank, outdated or broken page", async (t) => {
+test("stays consistent through 100 random clicks", async (t) => {
   const playground = await Playground.open(t);
   assert.deepEqual(await playground.page.evaluate(clickAtRandom, 100), []);
 
   await playground.waitForRun();
-  await assertSameAsCommand(playground);
+  await assertMatchesCli(playground);
   playground.assertQuiet();
 });
 
-test("a hostile link runs no script, reads no file, and does not hang the page", async (t) => {
+test("malicious links can't run scripts, read files, or hang the page", async (t) => {
   const playground = await Playground.open(t);
-  playground.folder.write("secret.toml", `title = "classified"\n${SMALL}`);
+  playground.dir.write("secret.toml", `title = "classified"\n${SMALL}`);
   const markup = "<img src=x onerror=alert(1)>";
-  const texts = [
+  const payloads = [
     `title = "${markup}"\n${SMALL.replace('"SIN"', `"${markup}"`)}\n[locations.own."${markup}"]`,
     'extends = "secret.toml"',
     "a".repeat(60_000),
@@ -206,7 +207,7 @@ test("a hostile link runs no script, reads no file, and does not hang the page",
     `sample = "off"\n${SMALL.replace("20/s", "2000000/s")}`,
   ];
 
-  for (const text of texts) {
+  for (const text of payloads) {
     const link = `${encodeURIComponent(markup)}~${deflateRawSync(text).toString("base64url")}`;
     await playground.page.goto("about:blank");
     await playground.page.goto(`${playground.server}#${link}`);

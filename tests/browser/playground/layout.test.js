@@ -1,4 +1,4 @@
-// The playground on a phone, and in dark mode.
+// Tests the playground's mobile layout and dark mode.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { DARK_PHONE } from "../support/browser.js";
 import { Playground } from "./playground.js";
 
-/** In the page: the elements that extend past the screen or clip their content. */
+/** Finds elements that overflow the viewport or clip content horizontally. Runs in the page. */
 function clippedElements(screenWidth) {
   function isClipped(element) {
     const { left, right } = element.getBoundingClientRect();
@@ -51,8 +51,8 @@ test("no panel is clipped on a phone", async (t) => {
 
   // This scenario has wide tables.
   await playground.goTo("partition");
-  await page.locator("details").evaluateAll((all) => {
-    for (const details of all) details.open = true;
+  await page.locator("details").evaluateAll((elements) => {
+    for (const details of elements) details.open = true;
   });
   await assertNothingClipped(page);
 
@@ -62,7 +62,7 @@ test("no panel is clipped on a phone", async (t) => {
   playground.assertQuiet();
 });
 
-test("charts follow the theme button rather than the system's theme", async (t) => {
+test("the theme button overrides the system theme in charts", async (t) => {
   const playground = await Playground.open(t);
   const label = playground.first('.chart text[fill="#1F2328"]');
   const color = () => label.evaluate((element) => getComputedStyle(element).fill);

@@ -1,22 +1,22 @@
-// The playground, backed by the program that serves it.
+// Page object for the playground, backed by an `edgelag play` server.
 
 import { readFileSync } from "node:fs";
 
 import { DESKTOP, Tab } from "../support/browser.js";
-import { Folder } from "../support/edgelag.js";
+import { TempDir } from "../support/edgelag.js";
 
-/** Matches once all trials have run. */
+/** Selector that matches once all trials have finished. */
 export const FINISHED = "html[data-state=finished]";
 
 export class Playground extends Tab {
-  folder;
+  dir;
   server;
 
-  /** Waits for the first run: of `mine.toml` if there are `files`, or else of a new system. */
+  /** Opens `mine.toml` from `files`, or a new system by default, and waits for the first run. */
   static async open(t, { screen = DESKTOP, files = undefined } = {}) {
     const playground = await Playground.blank(t, screen);
-    playground.folder = new Folder(files);
-    playground.server = await playground.folder.serve(t, files ? "mine.toml" : "--only-playground");
+    playground.dir = new TempDir(files);
+    playground.server = await playground.dir.serve(t, files ? "mine.toml" : "--only-playground");
     await playground.load(playground.server);
     return playground;
   }
@@ -34,7 +34,7 @@ export class Playground extends Tab {
     return this.first(`#controls [data-label="${label}"]`);
   }
 
-  /** Clicks a choice or enters text, and waits for the result. */
+  /** Sets the control named `label` to `choice` and waits for the run to finish. */
   async choose(label, choice) {
     const control = this.control(label);
     if (await control.locator("select").count()) {
@@ -67,7 +67,7 @@ export class Playground extends Tab {
     await this.waitForRun();
   }
 
-  /** The text of the file that a button downloads. */
+  /** Clicks `button` and returns the downloaded file's contents. */
   async download(button) {
     const [download] = await Promise.all([
       this.page.waitForEvent("download"),
@@ -76,7 +76,7 @@ export class Playground extends Tab {
     return readFileSync(await download.path(), "utf8");
   }
 
-  /** Follows a link to a scenario, and waits for the result. */
+  /** Navigates to a scenario by URL fragment and waits for the run to finish. */
   async goTo(name) {
     await this.page.evaluate((name) => {
       delete document.documentElement.dataset.state;

@@ -1,13 +1,13 @@
-// Finding a scenario in the library, and editing your own.
+// Tests library search and the scenario editor.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { PHONE } from "../support/browser.js";
-import { Folder, SMALL } from "../support/edgelag.js";
+import { SMALL, TempDir } from "../support/edgelag.js";
 import { Playground } from "./playground.js";
 
-test("a search finds an example, using only the keyboard", async (t) => {
+test("search is keyboard accessible", async (t) => {
   const playground = await Playground.open(t);
   const { page } = playground;
   await playground.tabTo("browse", 10);
@@ -32,7 +32,7 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
   const editor = playground.first("#editor");
   const valid = await editor.inputValue();
 
-  // The editor's panel stays closed, so that the link has to open it.
+  // Edit with the panel closed, to verify that the error link opens it.
   const edit = (text) =>
     editor.evaluate((element, text) => {
       element.value = text;
@@ -53,7 +53,7 @@ test("an error replaces the summary, links to its line, and clears when fixed", 
   playground.assertQuiet();
 });
 
-test("a scenario can refer to other files", async (t) => {
+test("a scenario can extend another file", async (t) => {
   const files = { "base.toml": SMALL, "mine.toml": 'extends = "base.toml"\ntrials = 3\n' };
   const playground = await Playground.open(t, { files });
   assert.match(await playground.text(".setup"), /3 trials/);
@@ -63,7 +63,7 @@ test("a scenario can refer to other files", async (t) => {
 test("the game, the lessons, and the builder link to each other", async (t) => {
   const tab = await Playground.blank(t, PHONE);
   const follow = (name) => tab.page.getByRole("link", { name, exact: true }).click();
-  await tab.page.goto(await new Folder().serve(t));
+  await tab.page.goto(await new TempDir().serve(t));
 
   await follow("Lessons");
   await tab.first("#lesson").waitFor();

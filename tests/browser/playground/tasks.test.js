@@ -1,4 +1,4 @@
-// Questions that the builder must answer without TOML.
+// Tests design tasks that users must be able to complete in the builder without writing TOML.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,14 +6,14 @@ import { test } from "node:test";
 import { assertIncludes } from "../support/assert.js";
 import { Playground } from "./playground.js";
 
-/** Opens a new system, and applies the choices in order. */
+/** Opens a new system and applies `choices` (control label to value) in order. */
 async function build(t, choices) {
   const playground = await Playground.open(t);
   for (const [label, choice] of Object.entries(choices)) await playground.choose(label, choice);
   return playground;
 }
 
-test("a button finds the longest TTL within an SLO", async (t) => {
+test("finds the longest TTL that meets an SLO", async (t) => {
   const playground = await Playground.open(t);
   await playground.solve("Find the longest TTL");
   assertIncludes(await playground.text("#rejection"), "Choose an SLO");
@@ -22,13 +22,13 @@ test("a button finds the longest TTL within an SLO", async (t) => {
   await playground.choose("Must be below", "20");
   await playground.solve("Find the longest TTL");
 
-  // Staleness is at most the TTL plus the worst-case network delays, which are under 2 s.
+  // Staleness is bounded by the TTL plus the worst-case network delay, which is under 2 s.
   assert.match(await playground.control("Cache TTL").inputValue(), /^1[89](\.\d+)?s$/);
   assertIncludes(await playground.tile("Max staleness"), "✓");
   playground.assertQuiet();
 });
 
-test("a button sizes the machines for a peak", async (t) => {
+test("finds the machine count for peak load", async (t) => {
   const playground = await build(t, {
     Replicas: "Frankfurt",
     Keys: "10000",
@@ -41,7 +41,8 @@ test("a button sizes the machines for a peak", async (t) => {
   assertIncludes(await playground.tile("Utilization"), "✗");
   await playground.solve("Find the fewest machines");
 
-  // 3 × 105 requests/s × 18 ms / 2 keeps 2.8 machines busy: 95% of three, or 71% of four.
+  // The offered load is 3 × 105 requests/s × 18 ms / 2 = 2.8 machines, so utilization is 95% with
+  // three machines and 71% with four.
   assert.equal(await playground.control("Machines per replica").inputValue(), "4");
   assertIncludes(await playground.tile("Utilization"), "✓");
   playground.assertQuiet();
@@ -63,7 +64,7 @@ test("multi-primary trades errors for stale reads, and the tiles stay in place",
   assert.match(await playground.tile("Stale reads"), /\d% was never · worse/);
 });
 
-test("another preset fixes the theme example", async (t) => {
+test("switching presets fixes the theme example", async (t) => {
   const playground = await Playground.open(t);
   await playground.first("#browse").click();
   await playground.page.keyboard.type("theme\n");
@@ -73,7 +74,7 @@ test("another preset fixes the theme example", async (t) => {
 
   await playground.choose("Cache TTL", "30");
 
-  // This preset isn't sampled, so the page asks before it starts the long run.
+  // This preset runs without sampling, which is slow enough that the page requires confirmation.
   await playground.control("Or a preset").selectOption("Durable Objects");
   await playground.first("#run").click();
   await playground.first("html:is([data-state=provisional], [data-state=finished])").waitFor();
@@ -82,7 +83,7 @@ test("another preset fixes the theme example", async (t) => {
   playground.assertQuiet();
 });
 
-test("Workers KV offers only a TTL of 30 s or more, for both tiers", async (t) => {
+test("Workers KV enforces a 30 s minimum TTL on both tiers", async (t) => {
   const playground = await build(t, { "Or a preset": "Workers KV", "Cache TTL": "10" });
   assertIncludes(await playground.text("#rejection"), "the minimum is 30s");
   for (const label of ["Purge on write", "Machines per replica"])
@@ -96,7 +97,7 @@ test("Workers KV offers only a TTL of 30 s or more, for both tiers", async (t) =
   assertIncludes(await playground.tile("Stale reads"), "better");
 });
 
-test("key skew is visible, and can be removed", async (t) => {
+test("key skew is shown and can be cleared", async (t) => {
   const playground = await build(t, {
     Keys: "50000",
     Writes: "3",
@@ -110,7 +111,7 @@ test("key skew is visible, and can be removed", async (t) => {
   assert.match(await playground.tile("Stale reads"), /^Stale reads 0\.[01]\d*% was 2\d% · better/);
 });
 
-test("a damaged link says so", async (t) => {
+test("reports a truncated link", async (t) => {
   const playground = await build(t, { Replication: "Quorum" });
   assert.equal(await playground.sees("#bad-link"), false);
 

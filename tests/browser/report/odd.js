@@ -1,4 +1,4 @@
-// Scenarios whose results are hard to lay out.
+// Edge-case scenarios that stress the report layout.
 
 import { SMALL } from "../support/edgelag.js";
 
@@ -9,7 +9,7 @@ const OUTAGE = `timeout = "1s"
 what.replica-down = {}
 start = "0s"`;
 
-/** Markup, a spreadsheet formula, right-to-left and wide characters, and a long word. */
+/** Covers HTML and formula injection, right-to-left text, wide characters, and a long word. */
 const HOSTILE_NAMES = [
   "<script>alert(1)</script>",
   '=HYPERLINK("http://example.org","x")',
@@ -19,7 +19,7 @@ const HOSTILE_NAMES = [
   "W".repeat(60),
 ];
 
-/** `options` are for `edgelag run`. */
+/** Each entry has a name, the scenario's TOML, and optional `edgelag run` flags. */
 export const ODD_SCENARIOS = [
   { name: "no-operations", text: SMALL.replace("20/s", "0.000001/s") },
   { name: "one-city", text: SMALL.replace(EDGES, 'edges = ["FRA"]') },

@@ -1,5 +1,5 @@
-// Reports for published and odd scenarios are readable on a desktop and on a phone. Set
-// EDGELAG_PICTURES to a folder to save screenshots of them.
+// Checks that reports for published and edge-case scenarios are readable on desktop and mobile.
+// Set EDGELAG_PICTURES to a directory to save screenshots.
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
@@ -8,14 +8,14 @@ import { test } from "node:test";
 
 import { assertIncludes } from "../support/assert.js";
 import { DESKTOP, PHONE, Tab } from "../support/browser.js";
-import { Folder, SMALL, repositoryPath } from "../support/edgelag.js";
-import { findFaults } from "./faults.js";
+import { SMALL, TempDir, repositoryPath } from "../support/edgelag.js";
+import { lintReport } from "./faults.js";
 import { ODD_SCENARIOS } from "./odd.js";
 
 const REPORT = "out/report.html";
 
-/** Shortens runs that take several seconds. Those with faults or peaks need their full duration. */
-const SHORTER = {
+/** Flags that shorten slow scenarios. Scenarios with faults or peaks need their full duration. */
+const SPEEDUP_FLAGS = {
   "capacity-plan": "--set sample=100000",
   "capacity-plan-cheapest": "--set warmup=30s --set duration=2min",
   "edge-cache-ttl": "--set duration=20min",
@@ -24,82 +24,84 @@ const SHORTER = {
   pbs: "--set duration=20min",
 };
 
-/** With only two trials, thresholds may fail or be inconclusive. */
-async function run(folder, scenario, options = "") {
+/** Runs just two trials, so it tolerates failed and inconclusive thresholds. */
+async function run(dir, scenario, options = "") {
   const command = `run -o out --trials 2 ${options}`;
-  return folder.run(command, { args: [scenario], exitCodes: [0, 1, 3] });
+  return dir.run(command, { args: [scenario], exitCodes: [0, 1, 3] });
 }
 
 async function saveScreenshots(page, name) {
-  const folder = process.env.EDGELAG_PICTURES;
-  if (!folder) return;
+  const dir = process.env.EDGELAG_PICTURES;
+  if (!dir) return;
 
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme });
-    const path = repositoryPath(join(folder, `${name}-${colorScheme}.png`));
+    const path = repositoryPath(join(dir, `${name}-${colorScheme}.png`));
     await page.screenshot({ path, fullPage: true });
   }
 }
 
-/** Opens a folder's report on both screens, and returns what is wrong with it. */
-async function reportFaults(t, folder, name) {
-  const faults = [];
+/** Lints the report in `dir` at desktop and phone sizes and returns any problems. */
+async function findProblems(t, dir, name) {
+  const problems = [];
   for (const screen of [DESKTOP, PHONE]) {
     const tab = await Tab.blank(t, screen);
-    await tab.load(folder.url(REPORT));
+    await tab.load(dir.url(REPORT));
     await saveScreenshots(tab.page, `${name}-${screen.width}`);
 
-    const found = await tab.page.evaluate(findFaults, screen.width);
-    found.push(...tab.messages, ...tab.requests.filter((url) => url.startsWith("http")));
-    faults.push(...found.map((fault) => `${screen.name}: ${fault}`));
+    const screenProblems = await tab.page.evaluate(lintReport, screen.width);
+    screenProblems.push(...tab.messages, ...tab.requests.filter((url) => url.startsWith("http")));
+    problems.push(...screenProblems.map((problem) => `${screen.name}: ${problem}`));
   }
-  return faults;
+  return problems;
 }
 
-/** Without JavaScript, the page has the summary lines and the table values of the terminal. */
-async function assertSameAsTerminal(t, folder, printed) {
+/** Asserts that the summary and table values match the CLI output, with JavaScript disabled. */
+async function assertMatchesCli(t, dir, stdout) {
   const tab = await Tab.blank(t, DESKTOP, { javaScriptEnabled: false });
-  await tab.page.goto(folder.url(REPORT));
+  await tab.page.goto(dir.url(REPORT));
 
   const withoutSpaces = (text) => text.replace(/\s/g, "");
   const texts = await tab.page.locator(".lead, #table tbody td > span").allTextContents();
   assert.ok(texts.length > 0);
-  for (const text of texts) assertIncludes(withoutSpaces(printed), withoutSpaces(text));
+  for (const text of texts) assertIncludes(withoutSpaces(stdout), withoutSpaces(text));
 }
 
-const published = readdirSync(repositoryPath("scenarios")).filter((file) => file.endsWith(".toml"));
-for (const file of published) {
+const publishedFiles = readdirSync(repositoryPath("scenarios")).filter((file) =>
+  file.endsWith(".toml"),
+);
+for (const file of publishedFiles) {
   const name = basename(file, ".toml");
   test(`the report for ${name} is readable`, async (t) => {
-    const folder = new Folder();
-    const printed = await run(folder, repositoryPath(`scenarios/${file}`), SHORTER[name]);
-    await assertSameAsTerminal(t, folder, printed);
-    assert.ok(Buffer.byteLength(folder.read(REPORT)) < 500_000, "the page is too large");
-    assert.deepEqual(await reportFaults(t, folder, name), []);
+    const dir = new TempDir();
+    const stdout = await run(dir, repositoryPath(`scenarios/${file}`), SPEEDUP_FLAGS[name]);
+    await assertMatchesCli(t, dir, stdout);
+    assert.ok(Buffer.byteLength(dir.read(REPORT)) < 500_000, "the page is too large");
+    assert.deepEqual(await findProblems(t, dir, name), []);
   });
 }
 
 for (const { name, text, options } of ODD_SCENARIOS) {
-  test(`the report for the odd scenario ${name} is readable`, async (t) => {
+  test(`the report for edge case ${name} is readable`, async (t) => {
     const file = `${name}.toml`;
-    const folder = new Folder({ [file]: text });
-    await assertSameAsTerminal(t, folder, await run(folder, file, options));
-    assert.deepEqual(await reportFaults(t, folder, name), []);
+    const dir = new TempDir({ [file]: text });
+    await assertMatchesCli(t, dir, await run(dir, file, options));
+    assert.deepEqual(await findProblems(t, dir, name), []);
   });
 }
 
-// The other tests would also pass if `findFaults` never found anything.
-test("the faults in a broken report are found", async (t) => {
-  const folder = new Folder({ "small.toml": SMALL });
-  await run(folder, "small.toml");
+// Guards against the tests above passing vacuously because `lintReport` detects nothing.
+test("detects problems in a broken report", async (t) => {
+  const dir = new TempDir({ "small.toml": SMALL });
+  await run(dir, "small.toml");
 
   const label = '<text x="4300" y="200" font-size="50">far too small</text>';
-  const damage = `<p class="lead">99.9% of reads are stale</p>
+  const badMarkup = `<p class="lead">99.9% of reads are stale</p>
     <svg width="2000" height="900"></svg>
     <svg class="chart" viewBox="0 0 4400 400">${label}${label}</svg>`;
-  folder.write(REPORT, folder.read(REPORT).replace("</header>", `${damage}</header>`));
+  dir.write(REPORT, dir.read(REPORT).replace("</header>", `${badMarkup}</header>`));
 
-  const found = await reportFaults(t, folder, "broken");
+  const problems = await findProblems(t, dir, "broken");
   const expected = [
     "first screen",
     "sideways",
@@ -108,5 +110,5 @@ test("the faults in a broken report are found", async (t) => {
     "overlap",
     "no table has",
   ];
-  for (const fault of expected) assertIncludes(found.join("\n"), fault);
+  for (const problem of expected) assertIncludes(problems.join("\n"), problem);
 });

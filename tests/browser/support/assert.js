@@ -1,22 +1,22 @@
-// Assertions that node:assert lacks.
+// Assertion helpers that supplement node:assert.
 
 import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 
-/** The limit for any wait. It is generous because pages wait for simulations on busy machines. */
+/** Timeout for all waits, long enough for a simulation to finish on a heavily loaded machine. */
 export const TIMEOUT_MS = 120_000;
 const RETRY_INTERVAL_MS = 50;
 
-export function assertIncludes(text, part) {
-  assert.ok(text.includes(part), `expected "${part}" in "${text}"`);
+export function assertIncludes(text, substring) {
+  assert.ok(text.includes(substring), `expected "${substring}" in "${text}"`);
 }
 
-export function assertNear(actual, expected, tolerance, what) {
+export function assertNear(actual, expected, tolerance, label) {
   const isNear = Math.abs(actual - expected) < tolerance;
-  assert.ok(isNear, `${what}: expected ${expected} ± ${tolerance}, found ${actual}`);
+  assert.ok(isNear, `${label}: expected ${expected} ± ${tolerance}, found ${actual}`);
 }
 
-/** Retries an assertion until it passes. On a timeout, it reports the last failure. */
+/** Retries `assertion` until it passes. Rethrows the last failure on timeout. */
 export async function eventually(assertion) {
   const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {

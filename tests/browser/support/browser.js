@@ -1,4 +1,4 @@
-// The system's Chromium. Each test file starts one browser, and each test gets a fresh profile.
+// Drives the system Chromium, with one browser per test file and a fresh profile per test.
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -15,33 +15,33 @@ export const DARK_PHONE = { ...PHONE, colorScheme: "dark" };
 
 const browser = await chromium.launch({
   executablePath: findChromium(),
-  // Playwright already turns off background networking, updates and sync.
+  // Playwright already disables background networking, updates, and sync.
   args: ["--disable-gpu", "--disable-quic"],
-  // Layouts must leave room for scrollbars.
+  // Keep scrollbars visible so that layout checks account for their width.
   ignoreDefaultArgs: ["--hide-scrollbars"],
 });
 after(() => browser.close());
 
 function findChromium() {
-  const folders = process.env.PATH.split(delimiter);
-  const program = ["chromium", "chromium-browser", "google-chrome"]
-    .flatMap((name) => folders.map((folder) => join(folder, name)))
+  const dirs = process.env.PATH.split(delimiter);
+  const binary = ["chromium", "chromium-browser", "google-chrome"]
+    .flatMap((name) => dirs.map((dir) => join(dir, name)))
     .find(existsSync);
-  assert.ok(program, "these tests need Chromium in PATH");
-  return program;
+  assert.ok(binary, "these tests need Chromium in PATH");
+  return binary;
 }
 
 export function collapseSpaces(text) {
   return text.replace(/\s+/g, " ").trim();
 }
 
-/** A Playwright page, with everything that it has logged and requested. */
+/** Wraps a Playwright page and records its console output, errors, dialogs, and requests. */
 export class Tab {
   messages = [];
   requests = [];
 
   /**
-   * Opens a blank tab until the test `t` ends. `options` go to Playwright's `newPage`.
+   * Opens a blank tab that closes when test `t` ends. Passes `options` to Playwright's `newPage`.
    * @template T
    * @this {new (page: any) => T}
    */
@@ -65,7 +65,7 @@ export class Tab {
     page.on("request", (request) => this.requests.push(request.url()));
   }
 
-  /** Loads a page from scratch, even if only the fragment differs from the current URL. */
+  /** Forces a full page load, even if `url` only changes the fragment. */
   async load(url) {
     if (this.page.url() !== "about:blank") await this.page.goto("about:blank");
     await this.page.goto(url);
@@ -79,7 +79,7 @@ export class Tab {
     return this.page.locator(selector).count();
   }
 
-  /** Unlike Playwright's `:visible`, this includes elements that are displayed but empty. */
+  /** Counts visible matches, including the empty elements that Playwright's `:visible` skips. */
   countVisible(selector) {
     return this.page.evaluate((selector) => {
       const elements = [...document.querySelectorAll(selector)];
@@ -95,7 +95,7 @@ export class Tab {
     return this.page.evaluate(() => document.activeElement.id);
   }
 
-  /** Presses Tab until an element has the focus. */
+  /** Presses Tab until element `id` has focus. Fails after `maxPresses`. */
   async tabTo(id, maxPresses) {
     for (let presses = 0; (await this.focusedId()) !== id; presses += 1) {
       assert.ok(presses < maxPresses, `Tab does not reach #${id}`);
@@ -103,7 +103,7 @@ export class Tab {
     }
   }
 
-  /** Waits for the first match, and returns its text. */
+  /** Waits for the first match and returns its text with whitespace collapsed. */
   async text(selector) {
     return collapseSpaces(await this.first(selector).innerText());
   }
@@ -124,7 +124,9 @@ export class Tab {
   }
 
   assertRequestedOnly(...prefixes) {
-    const others = this.requests.filter((url) => !prefixes.some((start) => url.startsWith(start)));
-    assert.deepEqual(others, []);
+    const unexpectedUrls = this.requests.filter(
+      (url) => !prefixes.some((prefix) => url.startsWith(prefix)),
+    );
+    assert.deepEqual(unexpectedUrls, []);
   }
 }

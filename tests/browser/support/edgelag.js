@@ -1,4 +1,4 @@
-// Runs the program under test: $EDGELAG, or else the debug build.
+// Runs the binary under test, which is $EDGELAG if set and the debug build otherwise.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -13,12 +13,12 @@ import { inflateSync } from "node:zlib";
 
 import { parse } from "csv-parse/sync";
 
-const PROGRAM = repositoryPath(process.env.EDGELAG ?? "target/debug/edgelag");
+const BINARY = repositoryPath(process.env.EDGELAG ?? "target/debug/edgelag");
 
-/** Only there to end a command that hangs. */
+/** A backstop for hung commands. */
 const COMMAND_TIMEOUT_MS = 20 * 60_000;
 
-/** A scenario that runs in milliseconds and has stale reads. */
+/** A scenario that runs in milliseconds and produces stale reads. */
 export const SMALL = repositoryFile("tests/browser/support/small.toml");
 
 const scratch = mkdtempSync(join(tmpdir(), "edgelag-test-"));
@@ -32,16 +32,16 @@ export function repositoryFile(path) {
   return readFileSync(repositoryPath(path), "utf8");
 }
 
-/** @returns {any[]} The rows of CSV text, as objects keyed by column name. */
+/** @returns {any[]} One object per row, keyed by column name. */
 export function csvRows(csv) {
   return parse(csv, { columns: true });
 }
 
-/** A temporary folder to run commands in. */
-export class Folder {
+/** A temporary working directory for edgelag commands. */
+export class TempDir {
   path = mkdtempSync(join(scratch, "folder-"));
 
-  /** `files` maps names to contents. */
+  /** Populates the directory from `files`, which maps file names to contents. */
   constructor(files = {}) {
     for (const [name, content] of Object.entries(files)) this.write(name, content);
   }
@@ -58,7 +58,7 @@ export class Folder {
     return pathToFileURL(join(this.path, name)).href;
   }
 
-  /** Runs a command and returns its output. `command` is split at spaces, and `args` follow it. */
+  /** Runs edgelag with `command` (split on spaces) plus `args` (verbatim) and returns stdout. */
   async run(command, { args = [], exitCodes = [0] } = {}) {
     const child = this.#start(command, args);
     const [stdout, stderr, [code]] = await Promise.all([
@@ -70,7 +70,7 @@ export class Folder {
     return stdout;
   }
 
-  /** Runs `edgelag play` until the test `t` ends, and returns its URL. */
+  /** Starts `edgelag play` and returns its URL. Kills the server when test `t` ends. */
   async serve(t, options = "") {
     const child = this.#start(`play ${options}`, ["--address", "127.0.0.1:0"]);
     t.after(() => child.kill());
@@ -84,9 +84,9 @@ export class Folder {
   }
 
   #start(command, args) {
-    return spawn(PROGRAM, [...command.trim().split(/ +/), ...args], {
+    return spawn(BINARY, [...command.trim().split(/ +/), ...args], {
       cwd: this.path,
-      // Variables such as CI and COLUMNS would change the output.
+      // Use a clean environment, since variables such as CI and COLUMNS affect the output.
       env: { PATH: process.env.PATH },
       stdio: ["ignore", "pipe", "pipe"],
       timeout: COMMAND_TIMEOUT_MS,
@@ -99,7 +99,7 @@ export async function fetchPlayground(server) {
   return response.text();
 }
 
-/** The program's lessons, which it embeds in the playground's HTML. */
+/** Extracts the lessons embedded in the playground's HTML. */
 export async function fetchLessons(server) {
   const html = await fetchPlayground(server);
   const [, packed] = html.match(/data-file="library\.json"[^>]*>([^<]+)/);

@@ -1,4 +1,4 @@
-// Names that exist only in a page, for the callbacks that tests evaluate there.
+// Declares the page globals used by `page.evaluate` callbacks so that the tests type-check.
 
 declare var answerAt: any;
 declare var answersUntil: any;

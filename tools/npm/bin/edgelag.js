@@ -1,20 +1,20 @@
 #!/usr/bin/env node
-// The command `edgelag`: `test` is written in JavaScript, the program does everything else.
+// CLI entry point. Handles `edgelag test` in JavaScript and delegates the rest to the binary.
 import { once } from "node:events";
 import { constants } from "node:os";
 import { spawnProgram } from "../lib/server.js";
 
 /**
- * Passes requests to stop on to the program, and waits until it has saved its work. Resolves to its
- * exit code.
+ * Runs the native binary and resolves to its exit code. Forwards termination signals and keeps
+ * waiting, so the binary can save its work.
  */
-async function runProgram(args) {
-  // The handlers come first: a signal right after the start would otherwise end only this process.
+async function runBinary(args) {
+  // Install the handlers before spawning, or an early signal would orphan the child.
   for (const name of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
     process.on(name, () => {
-      // On Windows, the console informs the program, and `kill` would end it by force. Elsewhere
-      // the program may get the signal through its process group, too, and counts both as one
-      // request.
+      // On Windows, the console already notifies the child, and `kill` would force-terminate it.
+      // On Unix, the child may also get the signal through its process group, but it ignores the
+      // duplicate.
       if (process.platform !== "win32") child.kill(name);
     });
   }
@@ -25,7 +25,7 @@ async function runProgram(args) {
 }
 
 async function run(args) {
-  if (args[0] !== "test") return runProgram(args);
+  if (args[0] !== "test") return runBinary(args);
 
   const { main } = await import("../lib/test/main.js");
   return main(args.slice(1));

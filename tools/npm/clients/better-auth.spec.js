@@ -3,15 +3,15 @@ import { betterAuth } from "better-auth/minimal";
 import { expect, it } from "vitest";
 import { advance, paris, tokyo } from "./store.js";
 
-it("signs up and out; another city accepts the session until its cache ends", async () => {
+it("accepts a signed-out session in another city until the cache expires", async () => {
   const tables = { user: [], session: [], account: [], verification: [] };
-  const at = (kv) =>
+  const authAt = (kv) =>
     betterAuth({
       baseURL: "http://localhost",
       secret: "a secret that is only used in this check, 0123456789",
       database: memoryAdapter(tables),
       emailAndPassword: { enabled: true },
-      // Its interface also has two atomic operations, which KV cannot offer; sessions do not need
+      // Omit the interface's two atomic operations. KV can't support them, and sessions don't need
       // them.
       secondaryStorage: {
         get: (key) => kv.get(key),
@@ -20,13 +20,13 @@ it("signs up and out; another city accepts the session until its cache ends", as
       },
     }).api;
   const body = { name: "Ada", email: "ada@example.com", password: "long enough" };
-  const signedUp = await at(paris).signUpEmail({ body, returnHeaders: true });
-  const headers = new Headers({ cookie: signedUp.headers.get("set-cookie").split(";")[0] });
-  const userAt = async (kv) => (await at(kv).getSession({ headers }))?.user.name;
+  const signUpResponse = await authAt(paris).signUpEmail({ body, returnHeaders: true });
+  const headers = new Headers({ cookie: signUpResponse.headers.get("set-cookie").split(";")[0] });
+  const userAt = async (kv) => (await authAt(kv).getSession({ headers }))?.user.name;
 
   await advance(61);
   expect(await userAt(tokyo)).toBe("Ada");
-  await at(paris).signOut({ headers });
+  await authAt(paris).signOut({ headers });
   expect(await userAt(tokyo)).toBe("Ada");
   await advance(61);
   expect(await userAt(tokyo)).toBeUndefined();

@@ -5,11 +5,11 @@ import { expect, it } from "vitest";
 import { advance, paris, tokyo } from "./store.js";
 
 /**
- * Sends one request for each city, with a pause after each. The limit is two requests in ten
- * minutes.
+ * Sends one request per city through a limiter that allows two per ten minutes, advancing the
+ * clock after each. Returns the response bodies, with "limited" for a 429.
  */
-async function answers(cities, pause) {
-  const texts = [];
+async function sendRequests(cities, gapSeconds) {
+  const bodies = [];
   for (const namespace of cities) {
     const limiter = rateLimiter({
       windowMs: 600_000,
@@ -21,23 +21,23 @@ async function answers(cities, pause) {
       .use(limiter)
       .get("/", (c) => c.text("ok"))
       .onError((error, c) => c.text(error.message, 500));
-    const answer = await app.request("/");
-    texts.push(answer.status === 429 ? "limited" : await answer.text());
-    await advance(pause);
+    const response = await app.request("/");
+    bodies.push(response.status === 429 ? "limited" : await response.text());
+    await advance(gapSeconds);
   }
-  return texts;
+  return bodies;
 }
 
-it("limits requests that are further apart than caches last", async () => {
-  expect(await answers([paris, tokyo, paris], 61)).toEqual(["ok", "ok", "limited"]);
+it("limits requests spaced more than a cache TTL apart", async () => {
+  expect(await sendRequests([paris, tokyo, paris], 61)).toEqual(["ok", "ok", "limited"]);
 });
 
-it("lets too many requests pass in two cities", async () => {
-  expect(await answers([paris, tokyo, paris], 2)).toEqual(["ok", "ok", "ok"]);
+it("exceeds the limit across two cities", async () => {
+  expect(await sendRequests([paris, tokyo, paris], 2)).toEqual(["ok", "ok", "ok"]);
 });
 
-it("throws at the second request within a second", async () => {
-  expect(await answers([paris, paris], 0)).toEqual([
+it("throws on two requests within one second", async () => {
+  expect(await sendRequests([paris, paris], 0)).toEqual([
     "ok",
     expect.stringMatching(/KV PUT failed: 429/),
   ]);

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Repeats the table in docs/src/reference/server.md. Needs Node.js 22.22 or newer, and npm's
-# registry.
+# Reproduces the client compatibility table in docs/src/reference/server.md. Requires Node.js 22.22
+# or later and access to the npm registry.
 #
-#     EDGELAG_BINARY=$PWD/target/release/edgelag tools/npm/clients/run.sh FOLDER [ARGUMENTS OF VITEST]
+#     EDGELAG_BINARY=$PWD/target/release/edgelag tools/npm/clients/run.sh DIR [VITEST ARGS]
 #
-# The packages are large, so they are installed into FOLDER, outside the repository, and only once.
+# The dependencies are large, so the script caches them in DIR, which should be outside the repo.
 set -eu
 : "${EDGELAG_BINARY:?set it to the absolute path of the program}" "${1:?name a folder for the packages}"
 here=$(cd "$(dirname "$0")" && pwd)
@@ -14,7 +14,7 @@ shift
 cp "$here"/*.js "$here/wrangler.toml" .
 if ! cmp -s "$here/package.json" installed.json; then
     cp "$here/package.json" .
-    # Without peers: OpenNext's cache does not need Next.js.
+    # Skip peer dependencies, since OpenNext's cache works without Next.js.
     npm install --legacy-peer-deps --ignore-scripts --no-audit --no-fund
     cp package.json installed.json
 fi

@@ -3,14 +3,14 @@ import { Namespaces } from "cloudflare/resources/kv/namespaces/namespaces";
 import { expect, it } from "vitest";
 import { advance, tokyo, url } from "./store.js";
 
-// Only the part for KV: the whole SDK has thousands of modules.
+// Load only the KV client, since the full SDK pulls in thousands of modules.
 const namespaces = new Namespaces(
   new BaseCloudflare({ baseURL: `${url}/client/v4`, apiToken: "t", maxRetries: 0 }),
 );
 const account = { account_id: "a" };
 const kv = { ...account, namespace_id: "kv" };
 
-it("puts, gets and deletes a value with metadata", async () => {
+it("puts, gets, and deletes a value with metadata", async () => {
   await namespaces.values.update("a b/ü", {
     ...kv,
     value: "x",
@@ -27,27 +27,27 @@ it("puts, gets and deletes a value with metadata", async () => {
   await expect(namespaces.values.get("a b/ü", kv)).rejects.toMatchObject({ status: 404 });
 });
 
-// The SDK sends the form field `metadata[n]`. Workers KV loses it too:
+// The SDK encodes the object as a `metadata[n]` form field, which real Workers KV also drops:
 // github.com/cloudflare/cloudflare-typescript/issues/2664
-it("loses metadata that is given as an object", async () => {
+it("drops metadata passed as an object", async () => {
   await namespaces.values.update("plain", { ...kv, value: "x", metadata: { n: 1 } });
   await advance(61);
   expect(await (await namespaces.values.get("plain", kv)).text()).toBe("x");
   expect(await namespaces.metadata.get("plain", kv)).toBeNull();
 });
 
-it("writes, reads and deletes in bulk, and lists page by page", async () => {
-  const keys = Array.from({ length: 25 }, (_, at) => `key${10 + at}`);
-  const written = await namespaces.bulkUpdate("kv", {
+it("supports bulk operations and pagination", async () => {
+  const keys = Array.from({ length: 25 }, (_, index) => `key${10 + index}`);
+  const result = await namespaces.bulkUpdate("kv", {
     ...account,
     body: keys.map((key) => ({ key, value: key })),
   });
-  expect(written.successful_key_count).toBe(25);
+  expect(result.successful_key_count).toBe(25);
   await advance(61);
 
   async function list() {
-    const listed = await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }));
-    return listed.map((key) => key.name);
+    const entries = await Array.fromAsync(namespaces.keys.list("kv", { ...account, limit: 10 }));
+    return entries.map((key) => key.name);
   }
   expect(await list()).toEqual(keys);
 
@@ -61,6 +61,6 @@ it("writes, reads and deletes in bulk, and lists page by page", async () => {
 it("creates and lists namespaces", async () => {
   expect(await namespaces.create({ ...account, title: "users" })).toMatchObject({ title: "users" });
 
-  const listed = await Array.fromAsync(namespaces.list(account));
-  expect(listed.map((namespace) => namespace.id)).toContain("kv");
+  const entries = await Array.fromAsync(namespaces.list(account));
+  expect(entries.map((namespace) => namespace.id)).toContain("kv");
 });

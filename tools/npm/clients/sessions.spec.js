@@ -7,17 +7,17 @@ describe.each([
   ["React Router", reactRouter],
   ["Remix", remix],
 ])("%s", (_, { createWorkersKVSessionStorage }) => {
-  const at = (kv) =>
+  const storageAt = (kv) =>
     createWorkersKVSessionStorage({ kv, cookie: { name: "id", secrets: ["secret"], maxAge: 600 } });
-  const userAt = async (kv, cookie) => (await at(kv).getSession(cookie)).get("user");
+  const userAt = async (kv, cookie) => (await storageAt(kv).getSession(cookie)).get("user");
 
   async function logIn() {
-    const session = await at(paris).getSession();
+    const session = await storageAt(paris).getSession();
     session.set("user", "ada");
-    return (await at(paris).commitSession(session)).split(";")[0];
+    return (await storageAt(paris).commitSession(session)).split(";")[0];
   }
 
-  it("logs in after the clock was advanced, until the session expires", async () => {
+  it("expires a session on time after a clock advance", async () => {
     await advance(3600);
     const cookie = await logIn();
     await advance(590);
@@ -26,11 +26,11 @@ describe.each([
     expect(await userAt(paris, cookie)).toBeUndefined();
   });
 
-  it("accepts a session in another city after its end", async () => {
+  it("accepts a destroyed session in another city until the cache expires", async () => {
     const cookie = await logIn();
     await advance(61);
     await userAt(tokyo, cookie);
-    await at(paris).destroySession(await at(paris).getSession(cookie));
+    await storageAt(paris).destroySession(await storageAt(paris).getSession(cookie));
     expect(await userAt(tokyo, cookie)).toBe("ada");
     await advance(61);
     expect(await userAt(tokyo, cookie)).toBeUndefined();

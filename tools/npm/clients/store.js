@@ -1,7 +1,7 @@
-// The store of all checks: workerd's own KV bindings in two cities, empty for each test.
+// Shared test fixture: native workerd KV bindings in two cities, reset before each test.
 //
-// Expected values come from Cloudflare's documentation of Workers KV: a location keeps a value, or
-// "not found", for 60 s; a key accepts one write per second; a value expires after at least 60 s.
+// Expected values come from Cloudflare's Workers KV docs. Each location caches values and negative
+// lookups for 60 s, each key allows one write per second, and the minimum expiration TTL is 60 s.
 import { env } from "cloudflare:workers";
 import { beforeEach, expect, inject } from "vitest";
 

@@ -4,16 +4,16 @@ import httpDriver from "unstorage/drivers/cloudflare-kv-http";
 import { describe, expect, it } from "vitest";
 import { advance, paris, tokyo, url } from "./store.js";
 
-const at = (binding) => createStorage({ driver: bindingDriver({ binding }) });
-const overHttp = createStorage({
+const storageAt = (binding) => createStorage({ driver: bindingDriver({ binding }) });
+const httpStorage = createStorage({
   driver: httpDriver({ apiURL: url, accountId: "a", namespaceId: "kv", apiToken: "t" }),
 });
 
 describe.each([
-  ["binding", at(paris)],
-  ["http", overHttp],
+  ["binding", storageAt(paris)],
+  ["http", httpStorage],
 ])("%s driver", (_, storage) => {
-  it("sets, gets, lists, removes and clears", async () => {
+  it("sets, gets, lists, removes, and clears", async () => {
     await storage.setItem("a:text", "grüß");
     await storage.setItem("a:object", { n: 1 });
     await storage.setItem("b:number", 3);
@@ -30,7 +30,7 @@ describe.each([
     expect(await storage.getKeys()).toEqual([]);
   });
 
-  it("lets a value expire", async () => {
+  it("expires a value", async () => {
     await storage.setItem("brief", "x", { ttl: 120 });
     await advance(100);
     expect(await storage.getItem("brief")).toBe("x");
@@ -39,12 +39,12 @@ describe.each([
   });
 });
 
-it("reads an old value in another city", async () => {
-  await at(paris).setItem("theme", "light");
+it("reads a stale value in another city", async () => {
+  await storageAt(paris).setItem("theme", "light");
   await advance(2);
-  await at(tokyo).getItem("theme");
-  await at(paris).setItem("theme", "dark");
-  expect(await at(tokyo).getItem("theme")).toBe("light");
+  await storageAt(tokyo).getItem("theme");
+  await storageAt(paris).setItem("theme", "dark");
+  expect(await storageAt(tokyo).getItem("theme")).toBe("light");
   await advance(61);
-  expect(await at(tokyo).getItem("theme")).toBe("dark");
+  expect(await storageAt(tokyo).getItem("theme")).toBe("dark");
 });

@@ -5,10 +5,10 @@ export default defineConfig({
   plugins: [cloudflareTest({ wrangler: { configPath: "wrangler.toml" } })],
   test: {
     globalSetup: "edgelag/vitest/setup",
-    // All files use the main session.
+    // Run serially, because all test files share the main edgelag session.
     fileParallelism: false,
     testTimeout: 60_000,
-    // workerd cannot load its CommonJS modules unless they are bundled.
+    // Pre-bundle Remix, since workerd can't load the package's CommonJS modules directly.
     deps: { optimizer: { ssr: { enabled: true, include: ["@remix-run/cloudflare"] } } },
   },
 });

@@ -26,5 +26,5 @@ export function startServer(options?: ServerOptions): Promise<Server>;
  */
 export function binaryPath(): string;
 
-/** For Miniflare, which loads it by `plugin = { package = "edgelag", name = "edgelag" }`. */
+/** The Miniflare plugin. Enable it with `plugin = { package = "edgelag", name = "edgelag" }`. */
 export const plugins: { edgelag: Record<string, any> };

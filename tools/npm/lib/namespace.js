@@ -1,19 +1,19 @@
-// A KV namespace outside of workerd's bindings. It sends the same requests as a binding, and has
-// the same results and errors: test/namespace.test.js compares them.
+// A `KVNamespace` client for code that has no native workerd binding. Requests, results, and errors
+// match the native binding, and test/namespace.test.js compares the two.
 
-// Tests of Workers often replace the global function.
+// Capture `fetch` at load time, since Worker tests often stub the global.
 const fetch = globalThis.fetch.bind(globalThis);
 
-const KEY_BYTES = 512;
-const METADATA_BYTES = 1024;
+const MAX_KEY_BYTES = 512;
+const MAX_METADATA_BYTES = 1024;
 
-/** `response.text()` makes workerd warn about the content type. */
+/** Decodes the body as UTF-8, avoiding workerd's content type warning for `response.text()`. */
 async function readText(response) {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   return decoder.decode(await response.arrayBuffer());
 }
 
-/** How to read a value, for each `type` of `get`. */
+/** Body decoders, keyed by the `type` option passed to `get`. */
 const READERS = {
   text: readText,
   json: async (response) => JSON.parse(await readText(response)),
@@ -21,7 +21,7 @@ const READERS = {
   stream: (response) => response.body,
 };
 
-// Headers are UTF-8 in workerd. Elsewhere, each character of a header is one byte.
+// workerd encodes header strings as UTF-8. Other runtimes map each character to a single byte.
 const hasTextHeaders = typeof globalThis.WebSocketPair === "function";
 const utf8 = (text) => new TextEncoder().encode(text);
 
@@ -36,10 +36,10 @@ function fromHeader(header) {
   return new TextDecoder().decode(bytes);
 }
 
-/** Sends a request to the server. Parameters without a value are left out. */
+/** Sends a request to the server, omitting null and undefined query parameters. */
 export async function send(url, path, { query = {}, headers = {}, ...request }) {
-  const given = Object.entries(query).filter(([, value]) => value != null);
-  const target = `${path}?${new URLSearchParams(given)}`;
+  const params = Object.entries(query).filter(([, value]) => value != null);
+  const target = `${path}?${new URLSearchParams(params)}`;
   const encoded = Object.entries(headers).map(([name, value]) => [name, toHeader(value)]);
 
   try {
@@ -50,36 +50,36 @@ export async function send(url, path, { query = {}, headers = {}, ...request }) 
   }
 }
 
-/** The headers that say where the operations of a binding enter. */
-export function headersOf({ location, namespace, session }) {
+/** Builds the headers that route a request to a location, namespace, and session. */
+export function routingHeaders({ location, namespace, session }) {
   const headers = { "EL-Location": location, "EL-Namespace": namespace };
   if (session) headers["EL-Session"] = session;
   return headers;
 }
 
-/** The path of a key. Throws the error of a binding if the key is invalid. */
-function pathOf(method, key) {
+/** Returns the URL path for `key`. Rejects invalid keys with the same errors as workerd. */
+function keyPath(method, key) {
   key = String(key).toWellFormed();
   if (key === "") throw new TypeError("Key name cannot be empty.");
   if (key === "." || key === "..") throw new TypeError(`"${key}" is not allowed as a key name.`);
 
   const { length } = utf8(key);
-  if (length > KEY_BYTES) {
+  if (length > MAX_KEY_BYTES) {
     throw new Error(
       `KV ${method} failed: 414 UTF-8 encoded length of ${length} ` +
-        `exceeds key length limit of ${KEY_BYTES}.`,
+        `exceeds key length limit of ${MAX_KEY_BYTES}.`,
     );
   }
 
   return `/${encodeURIComponent(key)}`;
 }
 
-/** The body of a put. Throws the error of a binding if the value has a wrong type. */
-function bodyOf(value) {
+/** Converts `value` to a PUT body. Rejects unsupported types with the same error as workerd. */
+function toBody(value) {
   const isPrimitive = Object(value) !== value;
   if (isPrimitive) return String(value);
 
-  // `instanceof` fails for objects from another context, which some pools of Vitest create.
+  // Some Vitest pools run tests in a separate VM context, and `instanceof` fails across contexts.
   const type = Object.prototype.toString.call(value);
   const isBytes = ArrayBuffer.isView(value) || type === "[object ArrayBuffer]";
   if (isBytes || type === "[object ReadableStream]") return value;
@@ -90,39 +90,39 @@ function bodyOf(value) {
 }
 
 /**
- * workerd warns about headers outside of ASCII. Escapes avoid that, but must not make the metadata
- * exceed its limit.
+ * Serializes metadata as a JSON header value. Escapes non-ASCII characters to avoid a workerd
+ * warning, unless escaping would exceed the size limit.
  */
-function metadataText(metadata) {
+function serializeMetadata(metadata) {
   const text = JSON.stringify(metadata);
   const escaped = text.replace(
     /[^ -~]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
-  return escaped.length <= METADATA_BYTES ? escaped : text;
+  return escaped.length <= MAX_METADATA_BYTES ? escaped : text;
 }
 
-/** Bindings drop the fraction of a number, as in `Date.now() / 1000 + 60`. */
-function whole(number) {
+/** Truncates a number as workerd does, so callers can pass `Date.now() / 1000 + 60`. */
+function toInteger(number) {
   if (number === undefined) return undefined;
   return Math.trunc(Number(number)) || 0;
 }
 
-/** The options of a get, which can also be only its type. */
-function readOptions(options) {
+/** Expands the `get(key, "json")` shorthand into an options object. */
+function normalizeGetOptions(options) {
   if (typeof options === "string") return { type: options };
   return options ?? {};
 }
 
-/** Throws the error of a binding unless the operation has succeeded. */
-async function check(operation, response) {
+/** Throws a workerd-style KV error if the response status isn't 2xx. */
+async function checkStatus(operation, response) {
   if (response.ok) return;
 
   const message = (await response.text()).trimEnd();
   throw new Error(`KV ${operation} failed: ${response.status} ${message}`);
 }
 
-/** A `KVNamespace` whose requests go to `request(path, options)`. */
+/** A `KVNamespace` that uses `request(path, options)` as its transport. */
 export class Namespace {
   #request;
 
@@ -131,43 +131,47 @@ export class Namespace {
   }
 
   async get(key, options) {
-    if (Array.isArray(key)) return this.#getSeveral(key, options, { withMetadata: false });
+    if (Array.isArray(key)) return this.#getBulk(key, options, { withMetadata: false });
 
     const { value } = await this.#getOne(key, options);
     return value;
   }
 
   async getWithMetadata(key, options) {
-    if (Array.isArray(key)) return this.#getSeveral(key, options, { withMetadata: true });
+    if (Array.isArray(key)) return this.#getBulk(key, options, { withMetadata: true });
     return this.#getOne(key, options);
   }
 
   async put(key, value, options) {
     const { expiration, expirationTtl, metadata } = options ?? {};
-    const path = pathOf("PUT", key);
+    const path = keyPath("PUT", key);
     const query = {
       urlencoded: true,
-      expiration: whole(expiration),
-      expiration_ttl: whole(expirationTtl),
+      expiration: toInteger(expiration),
+      expiration_ttl: toInteger(expirationTtl),
     };
-    const headers = metadata == null ? {} : { "CF-KV-Metadata": metadataText(metadata) };
+    const headers = metadata == null ? {} : { "CF-KV-Metadata": serializeMetadata(metadata) };
 
-    const body = bodyOf(value);
+    const body = toBody(value);
     const response = await this.#request(path, { method: "PUT", query, headers, body });
-    await check("PUT", response);
+    await checkStatus("PUT", response);
   }
 
   async delete(key) {
-    const path = pathOf("DELETE", key);
+    const path = keyPath("DELETE", key);
     const response = await this.#request(path, { method: "DELETE", query: { urlencoded: true } });
-    await check("DELETE", response);
+    await checkStatus("DELETE", response);
   }
 
   async list(options) {
     const { limit, prefix, cursor } = options ?? {};
-    const query = { key_count_limit: whole(limit) > 0 ? whole(limit) : null, prefix, cursor };
+    const query = {
+      key_count_limit: toInteger(limit) > 0 ? toInteger(limit) : null,
+      prefix,
+      cursor,
+    };
     const response = await this.#request("/", { query });
-    await check("GET", response);
+    await checkStatus("GET", response);
 
     const page = await response.json();
     for (const key of page.keys) {
@@ -177,14 +181,14 @@ export class Namespace {
   }
 
   async #getOne(key, options) {
-    const { type = "text", cacheTtl } = readOptions(options);
-    const response = await this.#request(pathOf("GET", key), {
-      query: { urlencoded: true, cache_ttl: whole(cacheTtl) },
+    const { type = "text", cacheTtl } = normalizeGetOptions(options);
+    const response = await this.#request(keyPath("GET", key), {
+      query: { urlencoded: true, cache_ttl: toInteger(cacheTtl) },
     });
 
     const cacheStatus = response.headers.get("CF-Cache-Status");
     if (response.status === 404) return { value: null, metadata: null, cacheStatus };
-    await check("GET", response);
+    await checkStatus("GET", response);
 
     if (!Object.hasOwn(READERS, type)) {
       throw new TypeError(
@@ -195,17 +199,17 @@ export class Namespace {
     return { value: await READERS[type](response), metadata, cacheStatus };
   }
 
-  async #getSeveral(keys, options, { withMetadata }) {
-    const { type, cacheTtl } = readOptions(options);
+  async #getBulk(keys, options, { withMetadata }) {
+    const { type, cacheTtl } = normalizeGetOptions(options);
     const body = JSON.stringify({
       keys: keys.map(String),
       type,
       withMetadata,
-      cacheTtl: whole(cacheTtl),
+      cacheTtl: toInteger(cacheTtl),
     });
 
     const response = await this.#request("/bulk/get", { method: "POST", body });
-    await check("GET_BULK", response);
+    await checkStatus("GET_BULK", response);
     return new Map(Object.entries(await response.json()));
   }
 }

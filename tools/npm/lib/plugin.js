@@ -1,12 +1,12 @@
-// A plugin of Miniflare, and so of wrangler: binds KV namespaces to the simulated store. See the
-// guide for its options.
-import { Namespace, headersOf, send } from "./namespace.js";
+// Binds a Worker's KV namespaces to the simulated store. This is a Miniflare plugin, so it also
+// works in wrangler. The user guide documents the options.
+import { Namespace, routingHeaders, send } from "./namespace.js";
 import { sharedServer } from "./server.js";
 
 const OPTIONS = ["location", "namespace", "session", "url", "scenario", "args"];
 
-/** Miniflare 4 passes the bindings of this plugin; Miniflare 5 passes the whole Worker. */
-function bindingsIn(worker) {
+/** Extracts this plugin's bindings. Miniflare 4 passes them directly; 5 passes the whole Worker. */
+function pluginBindings(worker) {
   if (Array.isArray(worker)) return worker;
 
   const bindings = [];
@@ -16,7 +16,7 @@ function bindingsIn(worker) {
   return bindings;
 }
 
-/** The messages of `warnOnce` so far. Miniflare resolves each binding several times. */
+/** Warnings already printed. Miniflare resolves each binding several times, so we deduplicate. */
 const warnings = new Set();
 
 function warnOnce(message) {
@@ -24,18 +24,18 @@ function warnOnce(message) {
   warnings.add(message);
 }
 
-/** The address of the server of a binding. Starts a server unless one is named. */
+/** Returns a binding's server URL, starting a server unless EDGELAG_URL or `url` is set. */
 async function serverUrl(name, { url, scenario, args = [] }) {
-  // Tests control the time and the schedule of all bindings through this server.
-  const running = process.env.EDGELAG_URL || url;
-  if (running) {
+  // EDGELAG_URL takes precedence so that tests can control every binding's clock and schedule.
+  const existingUrl = process.env.EDGELAG_URL || url;
+  if (existingUrl) {
     if (scenario !== undefined || args.length > 0) {
       const source = process.env.EDGELAG_URL ? "EDGELAG_URL" : "its url";
       warnOnce(
         `binding ${name} uses the server of ${source}, so its scenario and args have no effect`,
       );
     }
-    return running;
+    return existingUrl;
   }
 
   const onMessage = (line) => console.warn(`edgelag: ${line}`);
@@ -48,9 +48,9 @@ async function serverUrl(name, { url, scenario, args = [] }) {
 }
 
 /**
- * A binding with its server, its headers, and the name of its service in workerd.
+ * Validates a binding's options and resolves its server URL, headers, and workerd service name.
  *
- * @param {{ name: string, options?: any }} binding as the user wrote it
+ * @param {{ name: string, options?: any }} binding the entry from the user's config
  */
 async function resolveBinding({ name, options = {} }) {
   const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
@@ -61,17 +61,17 @@ async function resolveBinding({ name, options = {} }) {
   }
 
   const url = await serverUrl(name, options);
-  const headers = headersOf({ location: "CDG", namespace: name, ...options });
-  // Workers in different cities can have bindings with the same name.
+  const headers = routingHeaders({ location: "CDG", namespace: name, ...options });
+  // The binding name isn't a unique service name: Workers in different locations can share it.
   const service = `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}`;
   return { name, url, headers, service };
 }
 
 function resolveBindings(worker) {
-  return Promise.all(bindingsIn(worker).map(resolveBinding));
+  return Promise.all(pluginBindings(worker).map(resolveBinding));
 }
 
-/** The service of workerd that sends the requests of a binding to the server. */
+/** Defines the workerd service that forwards a binding's requests to the server. */
 function externalService({ url, headers, service }) {
   const injectRequestHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
   return {
@@ -81,8 +81,8 @@ function externalService({ url, headers, service }) {
 }
 
 /**
- * A binding for code in Node.js. Miniflare's own proxy needs a class of the very copy of Miniflare
- * that calls us, and projects often have several.
+ * Creates a binding for Node.js callers. Using Miniflare's proxy would require a class from the
+ * exact Miniflare copy that loaded this plugin, and projects often install several copies.
  */
 function nodeBinding({ url, headers }) {
   return new Namespace((path, options) =>

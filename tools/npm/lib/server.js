@@ -1,4 +1,4 @@
-// Finds the program, and runs `edgelag serve` for as long as this process lives.
+// Locates the edgelag binary and runs `edgelag serve` as a child that never outlives this process.
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
@@ -6,17 +6,15 @@ import { createInterface } from "node:readline";
 /** @import { Socket } from "node:net" */
 
 /**
- * The arguments for tests: time passes only with operations and on request, and nobody else reads.
+ * Server flags for tests: only operations and explicit advances move the clock, and background
+ * traffic is off.
  */
-export const FOR_TESTS = ["--clock", "manual", "--no-traffic"];
+export const TEST_ARGS = ["--clock", "manual", "--no-traffic"];
 
-/** The default store: Workers KV in all built-in cities. */
+/** Arguments for the default scenario: Workers KV in all built-in locations. */
 const WORKERS_KV = ["preset:workers-kv", "--set", "locations.edges=all", "--set", "users.at=edges"];
 
-/**
- * The path of the program: the variable EDGELAG_BINARY, or the file in the package for this
- * platform.
- */
+/** Returns EDGELAG_BINARY if set, or else the path to the binary packaged for this platform. */
 export function binaryPath() {
   if (process.env.EDGELAG_BINARY) return process.env.EDGELAG_BINARY;
 
@@ -32,13 +30,13 @@ export function binaryPath() {
   }
 }
 
-/** Starts the program. It ends with this process, even if that is killed. */
+/** Spawns the edgelag binary and ensures that it exits with this process, even after SIGKILL. */
 export function spawnProgram(args, stdio) {
   const child = spawn(binaryPath(), args, { stdio });
-  // On Windows, Node.js ends its children itself.
+  // Windows needs no watchdog, because Node.js already kills child processes on exit there.
   if (child.pid === undefined || process.platform === "win32") return child;
 
-  // No handler runs after SIGKILL, but the system closes our end of the pipe, which ends `read`.
+  // SIGKILL skips exit handlers, but the OS closes our pipe, so the watchdog's `read` returns.
   const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], {
     stdio: ["pipe", "ignore", "ignore"],
     detached: true,
@@ -55,18 +53,18 @@ export function spawnProgram(args, stdio) {
  *
  * @type {typeof import("./index.js").startServer}
  */
-export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}) {
+export async function startServer({ scenario, args = TEST_ARGS, onMessage } = {}) {
   const store = scenario ? [scenario] : WORKERS_KV;
   const hasAddress = args.some((arg) => arg.startsWith("--address"));
   const address = hasAddress ? [] : ["--address", "127.0.0.1:0"];
   const child = spawnProgram(["serve", ...store, ...address, ...args], ["ignore", "pipe", "pipe"]);
   const closed = new Promise((resolve) => child.once("close", resolve));
 
-  // Until the server listens, its messages are kept: they say why it does not start.
+  // Buffer stderr until the server is listening, so a startup error can include it.
   const messages = [];
   let receive = (line) => void messages.push(line);
   createInterface(child.stderr).on("line", (line) => receive(line));
-  const url = await listeningUrl(child, closed, messages);
+  const url = await waitForUrl(child, closed, messages);
   receive = onMessage ?? (() => {});
   for (const line of messages) receive(line);
 
@@ -83,8 +81,8 @@ export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}
   return { url, stop };
 }
 
-/** Resolves to the address that the server prints. Rejects with its messages if it ends before. */
-function listeningUrl(child, closed, messages) {
+/** Waits for the server to print its URL. Rejects with its stderr output if it exits first. */
+function waitForUrl(child, closed, messages) {
   return new Promise((resolve, reject) => {
     createInterface(child.stdout).on("line", (line) => {
       const url = /listening on (http:\S+)/.exec(line)?.[1];
@@ -97,16 +95,16 @@ function listeningUrl(child, closed, messages) {
   });
 }
 
-const shared = new Map();
+const sharedServers = new Map();
 
-/** One server for all callers with the same scenario and arguments. */
+/** Returns the cached server for this scenario and argument list, starting it on first use. */
 export function sharedServer(options, onStart = () => {}) {
   const key = JSON.stringify([options.scenario, options.args]);
-  if (!shared.has(key)) {
-    const started = startServer(options);
-    shared.set(key, started);
-    // After a failure, the user can fix the scenario without a restart of `wrangler dev`.
-    started.then(onStart, () => shared.delete(key));
+  if (!sharedServers.has(key)) {
+    const startup = startServer(options);
+    sharedServers.set(key, startup);
+    // Don't cache failures, so the user can fix the scenario without restarting `wrangler dev`.
+    startup.then(onStart, () => sharedServers.delete(key));
   }
-  return shared.get(key);
+  return sharedServers.get(key);
 }

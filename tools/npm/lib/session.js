@@ -1,18 +1,18 @@
-// A session of the server: a store with its own values and clock. See vitest.d.ts. Runs in Node.js
-// and in workerd.
-import { Namespace, headersOf, send } from "./namespace.js";
+// The client for a server session, which isolates a test by giving it its own data and clock.
+// Implements `Store` from vitest.d.ts and runs in both Node.js and workerd.
+import { Namespace, routingHeaders, send } from "./namespace.js";
 
-/** What `why` returns without a stale read. */
+/** The message `why()` returns when the log has no stale reads. */
 export const NO_STALE_READ = "No get has returned a stale value.";
 
-/** A titled list after an empty line, or nothing if it has no items. */
+/** Formats a blank line, a title, and a bulleted list. Returns no lines if `items` is empty. */
 function section(title, items) {
   if (items.length === 0) return [];
   return ["", title, ...items.map((item) => `  - ${item}`)];
 }
 
-/** The server's explanation of a stale read, as text. */
-function explanationText(read, { events, changes, advice }) {
+/** Formats the server's stale-read explanation as plain text. */
+function formatExplanation(read, { events, changes, advice }) {
   const returned = read.version === 0 ? "no value" : `version ${read.version}`;
   const headline =
     `Stale read of ${JSON.stringify(read.key)} in ${read.location}: ` +
@@ -26,7 +26,7 @@ function explanationText(read, { events, changes, advice }) {
   ].join("\n");
 }
 
-/** Opens a session of the server at `url`. */
+/** Opens a session on the server at `url`. */
 export function openSession(
   url,
   { session = String(crypto.randomUUID()), namespace: defaultNamespace = "kv" } = {},
@@ -34,7 +34,7 @@ export function openSession(
   let isClosed = false;
 
   function request(path, options) {
-    // The server would start an empty session, and the test would fail for no visible reason.
+    // Fail fast. Otherwise the server silently creates an empty session, which is hard to debug.
     if (isClosed) {
       throw new Error(
         "this store has ended. To share a store between tests, call staleKV() outside of them.",
@@ -43,7 +43,7 @@ export function openSession(
     return send(url, path, options);
   }
 
-  /** Calls a path below `/edgelag/`, and resolves to its JSON. */
+  /** Calls an `/edgelag/` control endpoint and returns the parsed JSON response. */
   async function control(method, path, query) {
     const headers = session ? { "EL-Session": session } : {};
     const response = await request(`/edgelag/${path}`, { method, query, headers });
@@ -54,7 +54,7 @@ export function openSession(
   }
 
   function at(location, namespace = defaultNamespace) {
-    const entryPoint = headersOf({ location, namespace, session });
+    const entryPoint = routingHeaders({ location, namespace, session });
     return new Namespace((path, options) =>
       request(path, { ...options, headers: { ...options.headers, ...entryPoint } }),
     );
@@ -77,7 +77,7 @@ export function openSession(
     const read = operations.findLast((operation) => operation.stale);
     if (!read) return NO_STALE_READ;
 
-    return explanationText(read, await control("GET", "why", { id: read.id }));
+    return formatExplanation(read, await control("GET", "why", { id: read.id }));
   }
 
   async function close() {

@@ -1,20 +1,20 @@
-// `edgelag/vitest` in Node.js, where a test file can start its own server.
-import { FOR_TESTS, sharedServer } from "./server.js";
-import { sessionOfTest } from "./vitest-session.js";
+// The Node.js entry point for `edgelag/vitest`. Here, a test file can spawn its own server.
+import { TEST_ARGS, sharedServer } from "./server.js";
+import { openTestSession } from "./vitest-session.js";
 
 /** @param {import("./vitest.js").Options} options */
 export function staleKV({ scenario, args = [], ...options } = {}) {
-  return sessionOfTest(() => serverUrl(scenario, args), options);
+  return openTestSession(() => serverUrl(scenario, args), options);
 }
 
 /**
- * The server of EDGELAG_URL has its own scenario and arguments, so it serves only tests that ask
- * for none.
+ * Picks the server for a test. The EDGELAG_URL server is already configured, so a test with a
+ * custom scenario or arguments needs a separate one.
  */
 async function serverUrl(scenario, args) {
-  const hasOwnSettings = scenario !== undefined || args.length > 0;
-  if (process.env.EDGELAG_URL && !hasOwnSettings) return process.env.EDGELAG_URL;
+  const hasCustomSettings = scenario !== undefined || args.length > 0;
+  if (process.env.EDGELAG_URL && !hasCustomSettings) return process.env.EDGELAG_URL;
 
-  const server = await sharedServer({ scenario, args: [...FOR_TESTS, ...args] });
+  const server = await sharedServer({ scenario, args: [...TEST_ARGS, ...args] });
   return server.url;
 }

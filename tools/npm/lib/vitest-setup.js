@@ -1,4 +1,4 @@
-// A global setup of Vitest: one server for all test files, and for the bindings of the plugin.
+// Vitest global setup. Starts one server shared by all test files and plugin bindings.
 import { startServer } from "./server.js";
 
 export default async function setup(project) {

@@ -1,7 +1,7 @@
-// `edgelag/vitest` in Cloudflare's Vitest integration. workerd cannot start programs, so
-// vitest-setup.js does that.
+// The `edgelag/vitest` entry point for Cloudflare's Vitest integration. workerd can't spawn
+// processes, so vitest-setup.js starts the server.
 import { inject } from "vitest";
-import { sessionOfTest } from "./vitest-session.js";
+import { openTestSession } from "./vitest-session.js";
 
 /** @param {import("./vitest.js").Options} options */
 export async function staleKV({ scenario, args, ...options } = {}) {
@@ -17,5 +17,5 @@ export async function staleKV({ scenario, args, ...options } = {}) {
     );
   }
 
-  return sessionOfTest(() => url, options);
+  return openTestSession(() => url, options);
 }

@@ -1,15 +1,15 @@
 import type { TestContext } from "vitest";
 
-/** The `KVNamespace` of your project (`wrangler types`), or `any` if it has none. */
+/** Your project's `KVNamespace` type (from `wrangler types`), or `any` if it isn't defined. */
 // @ts-ignore: an unknown name is `any`.
 export type Namespace = KVNamespace;
 
 export interface Options {
-  /** The namespace of `paris`, `tokyo` and `at`. Default: `kv`. */
+  /** The namespace used by `paris`, `tokyo`, and `at`. Default: `kv`. */
   namespace?: string;
   /**
-   * Use this session, and leave it open. Bindings in `wrangler.toml` use the session `""`. Default:
-   * a new one.
+   * A session to join, which stays open after the test. Pass `""` to share state with the bindings
+   * in `wrangler.toml`. Default: a new session.
    */
   session?: string;
   /**
@@ -17,18 +17,15 @@ export interface Options {
    */
   onTestFinished?: TestContext["onTestFinished"];
   /**
-   * A scenario file or `preset:NAME`. Default: Workers KV. Only in Node.js, where it starts a
-   * server of its own.
+   * A scenario file or `preset:NAME`. Starts a separate server, so it requires Node.js. Default:
+   * Workers KV.
    */
   scenario?: string;
-  /**
-   * Extra arguments for `edgelag serve`, such as `["--seed", "7"]`. Only in Node.js, like
-   * `scenario`.
-   */
+  /** Extra arguments for `edgelag serve`, such as `["--seed", "7"]`. Requires Node.js. */
   args?: string[];
 }
 
-/** An operation in the log. Only a successful get has `found`, `newest` and `stale`. */
+/** An operation log entry. `found`, `newest`, and `stale` are set only for successful gets. */
 export interface Operation {
   id: number;
   /** The start time, in simulated seconds. */
@@ -39,37 +36,37 @@ export interface Operation {
   namespace: string;
   key: string;
   latency_ms: number;
-  /** The version that it returned or wrote, from 1; 0 if the key had never been written. */
+  /** The version read or written. Versions start at 1, and 0 means the key was never written. */
   version: number;
   found?: boolean;
   /** The newest committed version. */
   newest?: number;
   stale?: boolean;
-  /** Why it was stale, such as `edge-cache`. */
+  /** The cause of a stale read, such as `edge-cache`. */
   cause?: string;
 }
 
 export interface Store {
-  /** The namespace as a Worker in Paris sees it. */
+  /** The namespace as seen from Paris. */
   paris: Namespace;
-  /** The same namespace in Tokyo. */
+  /** The same namespace as seen from Tokyo. */
   tokyo: Namespace;
-  /** A namespace at a location (city name or airport code). Each namespace has its own keys. */
+  /** Returns a namespace as seen from a city name or airport code. Namespaces don't share keys. */
   at(location: string, namespace?: string): Namespace;
   /** Advances the store's clock instantly. A store closes after one simulated day. */
   advance(seconds: number): Promise<void>;
-  /** Explains the last stale get, with advice, or says that there was none. */
+  /** Explains the last stale get and suggests fixes, or reports that no get was stale. */
   why(): Promise<string>;
-  /** The last 10,000 operations, oldest first. */
+  /** Returns the last 10,000 operations, oldest first. */
   log(): Promise<Operation[]>;
-  /** Removes all values, empties the caches and the log, and sets the clock to 0. */
+  /** Clears the values, caches, and log, and resets the clock to 0. */
   reset(): Promise<void>;
   /** Closes the store. Later operations fail. */
   close(): Promise<void>;
 }
 
 /**
- * Creates an empty store with its own clock. Inside a test, it closes when the test ends. If the
- * test fails, it adds an explanation of the last stale read.
+ * Creates an empty store with its own clock. A store created inside a test closes when that test
+ * ends. If the test fails, its error message includes an explanation of the last stale read.
  */
 export function staleKV(options?: Options): Promise<Store>;

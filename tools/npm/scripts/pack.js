@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-// Makes the packages for npm: one for each given program, and `edgelag`, which has them as optional
-// dependencies. npm installs only the one for its platform, and runs no script. Publish the
-// platforms first.
+// Builds the npm packages: one per platform binary, plus `edgelag`, which lists them as optional
+// dependencies. npm then installs only the matching binary, with no install script. Publish the
+// platform packages first.
 //
 // usage: pack.js FOLDER [PLATFORM=]PROGRAM...
 //
-// PLATFORM is as Node.js names it, such as darwin-arm64. By default it is this one.
+// PLATFORM uses Node.js naming, such as darwin-arm64, and defaults to the host platform.
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,19 +13,19 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 const source = fileURLToPath(new URL("..", import.meta.url));
-// The source is private, because without this script it would be published without a program.
+// package.json is marked private so that nobody publishes it directly, without a binary.
 const { private: _, ...manifest } = JSON.parse(
   fs.readFileSync(path.join(source, "package.json"), "utf8"),
 );
-const [folder, ...given] = process.argv.slice(2);
+const [outDir, ...binaryArgs] = process.argv.slice(2);
 
 function fail(message) {
   console.error(message);
   process.exit(2);
 }
 
-/** The package for an argument `[PLATFORM=]PROGRAM`. */
-function parseProgram(argument) {
+/** Parses a `[PLATFORM=]PROGRAM` argument into a platform package description. */
+function parseBinaryArg(argument) {
   const match = /^(?:(?<os>\w+)-(?<cpu>\w+)=)?(?<file>.*)$/s.exec(argument);
   const { os = process.platform, cpu = process.arch, file } = match.groups;
 
@@ -34,7 +34,7 @@ function parseProgram(argument) {
   return { name: `@edgelag/${os}-${cpu}`, os, cpu, file };
 }
 
-/** Packs the licenses and `files`, which maps paths in the package to their sources. */
+/** Builds a tarball from the licenses and `files`, a map from package path to source path. */
 function pack(manifest, files) {
   const sources = { ...files };
   for (const name of ["LICENSE-MIT", "LICENSE-APACHE"]) {
@@ -46,22 +46,22 @@ function pack(manifest, files) {
     for (const [to, from] of Object.entries(sources)) {
       fs.cpSync(from, path.join(stage, to), { recursive: true, dereference: true });
     }
-    // Programs that were built elsewhere often arrive without this permission.
+    // Binaries copied from another machine often lose their executable bit.
     for (const name of fs.readdirSync(path.join(stage, "bin"))) {
       fs.chmodSync(path.join(stage, "bin", name), 0o755);
     }
     fs.writeFileSync(path.join(stage, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
 
-    const args = ["pack", "--loglevel=warn", "--pack-destination", path.resolve(folder)];
+    const args = ["pack", "--loglevel=warn", "--pack-destination", path.resolve(outDir)];
     execFileSync("npm", args, { cwd: stage, stdio: ["ignore", "inherit", "inherit"] });
   } finally {
     fs.rmSync(stage, { recursive: true });
   }
 }
 
-/** Packs the program of one platform. */
-function packProgram({ name, os, cpu, file }) {
-  const programManifest = {
+/** Builds the package for one platform's binary. */
+function packBinary({ name, os, cpu, file }) {
+  const binaryManifest = {
     name,
     version: manifest.version,
     description: `The program of edgelag for ${os} on ${cpu}`,
@@ -72,13 +72,13 @@ function packProgram({ name, os, cpu, file }) {
     publishConfig: { access: "public" },
   };
   const target = os === "win32" ? "bin/edgelag.exe" : "bin/edgelag";
-  pack(programManifest, { [target]: file });
+  pack(binaryManifest, { [target]: file });
 }
 
-/** Packs `edgelag` itself. */
-function packLibrary(programs) {
+/** Builds the main `edgelag` package. */
+function packLibrary(binaries) {
   const optionalDependencies = {};
-  for (const { name } of programs) optionalDependencies[name] = manifest.version;
+  for (const { name } of binaries) optionalDependencies[name] = manifest.version;
 
   const files = {};
   for (const name of ["bin", "lib", "README.md"]) files[name] = path.join(source, name);
@@ -86,9 +86,9 @@ function packLibrary(programs) {
   pack({ ...manifest, optionalDependencies }, files);
 }
 
-if (given.length === 0) fail("usage: pack.js FOLDER [PLATFORM=]PROGRAM...");
-const programs = given.map(parseProgram);
+if (binaryArgs.length === 0) fail("usage: pack.js FOLDER [PLATFORM=]PROGRAM...");
+const binaries = binaryArgs.map(parseBinaryArg);
 
-fs.mkdirSync(folder, { recursive: true });
-for (const program of programs) packProgram(program);
-packLibrary(programs);
+fs.mkdirSync(outDir, { recursive: true });
+for (const binary of binaries) packBinary(binary);
+packLibrary(binaries);

@@ -1,6 +1,6 @@
-// Calls of a KV namespace, right and wrong. Two implementations must have the same outcomes.
+// Valid and invalid KV calls for differential testing of two `KVNamespace` implementations.
 const bytes = new Uint8Array([0, 255, 128, 10]);
-const odd = "a b/c?ü+%2e&#😀";
+const trickyKey = "a b/c?ü+%2e&#😀";
 
 const CALLS = [
   (kv) => kv.get("missing"),
@@ -13,8 +13,8 @@ const CALLS = [
   (kv) => kv.get("text", "blob"),
   (kv) => kv.get("text", "json").catch((error) => error.name),
   (kv) => kv.put("text", "too soon"),
-  (kv) => kv.put(odd, '{"a":1}', { metadata: { city: "Zürich 東京" } }),
-  (kv) => kv.getWithMetadata(odd, { type: "json" }),
+  (kv) => kv.put(trickyKey, '{"a":1}', { metadata: { city: "Zürich 東京" } }),
+  (kv) => kv.getWithMetadata(trickyKey, { type: "json" }),
   (kv) => kv.put("view", bytes.subarray(1, 3)),
   (kv) => kv.get("view", "arrayBuffer"),
   (kv) => kv.put("buffer", bytes.buffer, { metadata: null }),
@@ -47,8 +47,8 @@ const CALLS = [
   (kv) => kv.put("ttl", "x", { expirationTtl: 0 }),
   (kv) => kv.put("ttl", "x", { expirationTtl: -1 }),
   (kv) => kv.put("ttl", "x", { expiration: 1000 }),
-  (kv) => kv.get(["text", "missing", odd]),
-  (kv) => kv.getWithMetadata([odd, "missing"], "json"),
+  (kv) => kv.get(["text", "missing", trickyKey]),
+  (kv) => kv.getWithMetadata([trickyKey, "missing"], "json"),
   (kv) => kv.get(["text"], "json"),
   (kv) => kv.get(["text"], "stream"),
   (kv) => kv.get(["text"], { cacheTtl: 5 }),
@@ -63,7 +63,7 @@ const CALLS = [
   (kv) => kv.delete("missing"),
 ];
 
-/** A result in a form that survives JSON. */
+/** Converts a call's result to a JSON-serializable form. */
 async function describe(value) {
   if (value instanceof ReadableStream) {
     const content = await new Response(value).arrayBuffer();
@@ -74,12 +74,12 @@ async function describe(value) {
   return value === undefined ? "nothing" : { value };
 }
 
-/** The outcome of each call on an empty namespace. */
+/** Runs every call against `kv`, which must start empty, and collects the results and errors. */
 export async function outcomes(kv) {
-  const all = [];
+  const results = [];
   for (const [index, call] of CALLS.entries()) {
     const outcome = await call(kv).then(describe, (error) => `${error.name}: ${error.message}`);
-    all.push({ call: index, outcome });
+    results.push({ call: index, outcome });
   }
-  return all;
+  return results;
 }

@@ -1,4 +1,4 @@
-// Packages that only the integration tests install, and names that exist only in a Worker.
+// Type stubs for Worker-only globals and for packages that only the integration tests install.
 
 declare module "@cloudflare/*";
 declare module "@hono-rate-limiter/*";

@@ -1,4 +1,4 @@
-// The expected values come from workerd's own binding, on another session of the same server.
+// Compares `Namespace` with workerd's native binding, using two sessions on the same server.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
@@ -32,7 +32,7 @@ const config :Workerd.Config = (services = [
   )),
 ]);`;
 
-test("a namespace has the results and errors of workerd's binding", async (t) => {
+test("Namespace matches workerd's results and errors", async (t) => {
   assert.equal(spawnSync("workerd", ["--version"]).status, 0, "this test needs workerd in PATH");
   const { url, stop } = await startServer();
   const cwd = fs.mkdtempSync(path.join(tmpdir(), "edgelag-"));

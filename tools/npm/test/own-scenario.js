@@ -1,8 +1,9 @@
-// A test file for Vitest, which run.sh runs alone, with the global setup, and under `edgelag test`.
+// Tests per-test scenarios. run.sh runs this Vitest file standalone, with the global setup, and
+// under `edgelag test`.
 import { staleKV } from "edgelag/vitest";
 import { expect, test } from "vitest";
 
-/** Changes a value that Tokyo has read. Resolves to what Tokyo reads then. */
+/** Overwrites a value that Tokyo has already read, then returns Tokyo's next read. */
 async function readAfterChange({ at, advance }) {
   await at("IAD").put("k", "old");
   await advance(5);

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Runs the tests of the package. Then follows the guide in an empty folder: two commands and one
-# file must give a failing test with its explanation.
+# Runs the npm package's tests, then follows the guide in an empty project. The guide's two commands
+# and one test file must produce a failure that explains the stale read.
 #
-# usage: run.sh PROGRAM
+# usage: run.sh BINARY
 set -euo pipefail
-program=$(realpath "$1")
+binary=$(realpath "$1")
 cd "$(dirname "$0")/.."
 if ! command -v npm >/dev/null; then
   echo "these tests need npm" >&2
   exit 1
 fi
 
-# Fails unless the file `output` contains a text.
+# Exits with an error unless the `output` file contains the string $1.
 expect_output() {
   if ! grep -qF "$1" output; then
     echo "the output lacks: $1"
@@ -19,39 +19,39 @@ expect_output() {
   fi
 }
 
-# Prints the first block of JavaScript in a page of the guide.
+# Prints the first JavaScript code block in the Markdown file $1.
 first_example() {
   awk '/^```js/ { inside = 1; next } inside && /^```/ { exit } inside' "$1"
 }
-EDGELAG_BINARY=$program node --test test/*.test.js
+EDGELAG_BINARY=$binary node --test test/*.test.js
 
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-scripts/pack.js "$folder/packages" "$program"
-mkdir "$folder/project"
-first_example ../../docs/src/how-to/test-a-worker.md >"$folder/project/theme.test.js"
-cp test/own-scenario.{js,toml} "$folder/project"
+work_dir=$(mktemp -d)
+trap 'rm -rf "$work_dir"' EXIT
+scripts/pack.js "$work_dir/packages" "$binary"
+mkdir "$work_dir/project"
+first_example ../../docs/src/how-to/test-a-worker.md >"$work_dir/project/theme.test.js"
+cp test/own-scenario.{js,toml} "$work_dir/project"
 
-cd "$folder/project"
+cd "$work_dir/project"
 unset EDGELAG_BINARY EDGELAG_URL
-# Without --prefix, npm would use a project in a folder above, if there is one. --legacy-peer-deps
-# saves the look-up of Vitest's many optional peers.
+# --prefix keeps npm from picking up a project in a parent directory. --legacy-peer-deps skips
+# resolving Vitest's many optional peer dependencies.
 npm install -D --prefix . --legacy-peer-deps --prefer-offline --no-audit --no-fund \
   ../packages/*.tgz vitest@4.1.12
 
-# In a debug build, the explanation takes more than 10 s of CPU time.
+# Raise the timeout, since a debug build needs over 10 s of CPU time to explain the stale read.
 NO_COLOR=1 npx vitest run --hookTimeout 300000 2>&1 | tee output || true
 expect_output "1 failed"
 expect_output "expected 'light' to be 'dark'"
 expect_output 'Stale read of "theme" in NRT'
 expect_output "Durable Object"
 
-# A test gets the scenario that it asks for, also if the package has started a server for all tests.
+# A test must get the scenario it requests, even when a shared server is already running.
 rm theme.test.js
 mv own-scenario.js own-scenario.test.js
 npx vitest run --testTimeout 60000
 
-# The suite has no binding, so `edgelag test` ends with code 2 after the first run.
+# The suite has no binding, so `edgelag test` exits with code 2 after the first run.
 npx edgelag test -- npx vitest run --testTimeout 60000 2>&1 | tee output || true
 expect_output "The suite passed"
 

@@ -1,4 +1,4 @@
-// The diagram of a finding replaces no file.
+// Checks that saving a failure diagram never overwrites an existing file.
 import assert from "node:assert/strict";
 import {
   mkdtempSync,
@@ -13,20 +13,20 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { report } from "../lib/test/report.js";
 
-test("a diagram gets a free name", (context) => {
+test("saves a diagram under an unused name", (context) => {
   const folder = mkdtempSync(join(tmpdir(), "edgelag-"));
   context.after(() => rmSync(folder, { recursive: true }));
-  const mine = ["edgelag-seed-3.svg", "edgelag-seed-3.svg.part"];
-  for (const name of mine) writeFileSync(join(folder, name), "mine");
+  const existingFiles = ["edgelag-seed-3.svg", "edgelag-seed-3.svg.part"];
+  for (const name of existingFiles) writeFileSync(join(folder, name), "mine");
   symlinkSync("nowhere", join(folder, "edgelag-seed-3.2.svg"));
 
   const explanation = { events: [], advice: [], diagram: "<svg></svg>" };
   const run = { output: "", staleReads: [{ kind: "get", key: "k", explanation }] };
   const { lines } = report({ kind: "found", run, seed: 3 }, { folder, repeat: String });
 
-  const written = join(folder, "edgelag-seed-3.3.svg");
-  assert.ok(lines.includes(`Diagram: ${written}`), lines.join("\n"));
-  assert.equal(readFileSync(written, "utf8"), "<svg></svg>");
-  for (const name of mine) assert.equal(readFileSync(join(folder, name), "utf8"), "mine");
+  const diagramPath = join(folder, "edgelag-seed-3.3.svg");
+  assert.ok(lines.includes(`Diagram: ${diagramPath}`), lines.join("\n"));
+  assert.equal(readFileSync(diagramPath, "utf8"), "<svg></svg>");
+  for (const name of existingFiles) assert.equal(readFileSync(join(folder, name), "utf8"), "mine");
   assert.equal(readdirSync(folder).length, 4);
 });

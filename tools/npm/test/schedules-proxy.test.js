@@ -1,23 +1,23 @@
-// What a suite sees behind the proxy of `edgelag test`. Needs EDGELAG_BINARY.
+// Tests the `edgelag test` proxy from the suite's point of view. Requires EDGELAG_BINARY.
 import assert from "node:assert/strict";
 import { randomInt, randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { send } from "../lib/test/http.js";
 import { runSchedule } from "../lib/test/run.js";
 
-/** Runs `steps(call)` as a suite that fails, so that its stale reads are explained. */
+/** Runs `steps(call)` as a suite. Always reports failure, since only failed runs get explained. */
 function run(options, steps) {
   const suite = async (url) => {
     const call = async (method, path, body = "", headers = {}) => {
-      const answer = await send(url, { method, path, headers, body: Buffer.from(body) });
-      return { ...answer, text: String(answer.body) };
+      const response = await send(url, { method, path, headers, body: Buffer.from(body) });
+      return { ...response, text: String(response.body) };
     };
     return { failed: true, seen: await steps(call) };
   };
   return runSchedule(suite, { seed: 1, known: [], ...options });
 }
 
-/** Writes the number of each round, and returns what a get, a bulk get and a list say about it. */
+/** Writes each round's number and returns the round observed by a get, a bulk get, and a list. */
 async function rounds(call) {
   const seen = [];
   for (let round = 0; round < 8; round++) {
@@ -27,7 +27,7 @@ async function rounds(call) {
     }
 
     const bulk = await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }));
-    const names = await listed(call, "/?prefix=new");
+    const names = await listKeys(call, "/?prefix=new");
     const single = await call("GET", "/a");
 
     const values = JSON.parse(bulk.text);
@@ -36,34 +36,34 @@ async function rounds(call) {
   return seen;
 }
 
-/** The names of the keys in a list. */
-async function listed(call, path) {
+/** Sends a list request and returns the key names. */
+async function listKeys(call, path) {
   const { text } = await call("GET", path);
   return JSON.parse(text).keys.map((key) => key.name);
 }
 
-/** A current answer is the number of its round. */
-const wrongAnswers = ({ seen }) =>
-  seen.flatMap((answers, round) => answers.filter((answer) => answer !== `${round}`)).length;
+/** Counts the stale values from `rounds`. A fresh value equals its round number. */
+const countStale = ({ seen }) =>
+  seen.flatMap((values, round) => values.filter((value) => value !== `${round}`)).length;
 
-test("gets, bulk gets and lists are stale only where that is allowed", async () => {
+test("gets, bulk gets, and lists are stale only when allowed", async () => {
   const all = await run({}, rounds);
-  assert.equal(wrongAnswers(all), all.staleReads.length);
-  assert.equal(wrongAnswers(await run({ allowed: [] }, rounds)), 0);
+  assert.equal(countStale(all), all.staleReads.length);
+  assert.equal(countStale(await run({ allowed: [] }, rounds)), 0);
 
   for (const kind of ["get", "bulk get", "list"]) {
-    // Of a bulk get with two stale values, only one must remain.
-    const isWanted = (read, at, reads) =>
-      read.kind === kind && (kind !== "bulk get" || reads[at - 1]?.kind === kind);
-    const { id } = all.staleReads.findLast(isWanted);
+    // Pick a bulk get with two stale values, to check that only the allowed one stays stale.
+    const isTarget = (read, index, reads) =>
+      read.kind === kind && (kind !== "bulk get" || reads[index - 1]?.kind === kind);
+    const { id } = all.staleReads.findLast(isTarget);
     const one = await run({ allowed: [id], explain: true }, rounds);
-    assert.equal(wrongAnswers(one), 1, kind);
+    assert.equal(countStale(one), 1, kind);
     if (kind !== "list") assert.match(one.staleReads[0].explanation.diagram, /<svg/);
   }
 });
 
-// Workers KV removes a value after its expiration_ttl, which must be at least 60 s.
-test("current values have metadata, expire, and end with a reset; errors keep their text", () =>
+// Workers KV deletes a value once its expiration_ttl elapses. The minimum TTL is 60 s.
+test("preserves metadata, expiration, resets, and error messages", () =>
   run({ allowed: [] }, async (call) => {
     const metadata = Buffer.from('{"city":"Zürich"}').toString("latin1");
     await call("PUT", "/brief?expiration_ttl=60", "x", { "cf-kv-metadata": metadata });
@@ -89,8 +89,8 @@ test("current values have metadata, expire, and end with a reset; errors keep th
     await call("POST", "/bulk/get", '{"keys":[1]}');
   }));
 
-// The example of the guide: Tokyo has cached the old value.
-test("a test with its own session keeps its cities and its stale values", () =>
+// Mirrors the user guide's example, where Tokyo has the old value cached.
+test("named sessions keep their locations and stale values", () =>
   run({ allowed: [] }, async (call) => {
     const at = (city) => ({ "el-session": "own", "el-location": city });
     await call("GET", "/a", "", at("Tokyo"));
@@ -98,7 +98,7 @@ test("a test with its own session keeps its cities and its stale values", () =>
     assert.equal((await call("GET", "/a", "", at("Tokyo"))).status, 404);
   }));
 
-test("requests of other sites are refused before they change anything", async () => {
+test("rejects cross-site requests without side effects", async () => {
   const { operations } = await run({}, async (call) => {
     for (const headers of [
       { host: "evil.example" },
@@ -112,8 +112,8 @@ test("requests of other sites are refused before they change anything", async ()
 });
 
 /**
- * The operations of a test that shares no key with others. Yields after each request; returns what
- * it has read.
+ * Simulates a test whose keys no other test uses. Yields after each request and returns the values
+ * it read.
  */
 async function* independentTest(call, name) {
   const seen = [];
@@ -139,8 +139,8 @@ async function* independentTest(call, name) {
 }
 
 /**
- * Runs three such tests. `choose(count)` gives the position of the unfinished test that sends the
- * next request.
+ * Interleaves three independent tests. `choose(count)` returns the index of the unfinished test
+ * to step next.
  */
 async function interleave(call, choose) {
   const seen = {};
@@ -156,7 +156,7 @@ async function interleave(call, choose) {
   return seen;
 }
 
-test("a seed gives independent tests the same answers in any interleaving", async () => {
+test("independent tests get the same responses in any interleaving", async () => {
   const inOrder = (call) => interleave(call, () => 0);
   const { keys: known } = await run({ seed: 0, known: undefined, allowed: [] }, inOrder);
 
@@ -172,8 +172,8 @@ test("a seed gives independent tests the same answers in any interleaving", asyn
   }
 });
 
-// A server has at most 256 sessions.
-test("hundreds of other keys change neither answers nor explanations", async () => {
+// 300 keys need more timelines than the server's limit of 256 sessions.
+test("session eviction preserves responses and explanations", async () => {
   const steps = (others) => async (call) => {
     const seen = [];
     for (let round = 0; round < 8; round++) {
@@ -200,23 +200,23 @@ test("hundreds of other keys change neither answers nor explanations", async () 
   );
 });
 
-// The pauses of 300 operations add up to about 90 s.
-test("the pauses of a schedule let no value expire", () =>
+// 300 operations pause for about 90 s in total, well past the 60 s TTL.
+test("scheduled pauses don't expire values", () =>
   run({}, async (call) => {
     await call("PUT", "/brief?expiration_ttl=60", "x");
     for (let read = 0; read < 300; read++) await call("GET", "/brief");
     assert.equal((await call("GET", "/brief")).text, "x");
   }));
 
-// After 50 s, the pauses let the value expire in the lagging store only; after 61 s, it has expired
-// in both.
+// After a 50 s advance, pauses push only the lagging store past the 60 s TTL. After 61 s, the value
+// has expired in both stores.
 /** @type {[number, string[]][]} */
 const cases = [
   [50, ["new-brief"]],
   [61, []],
 ];
 for (const [seconds, brief] of cases) {
-  test(`lists are stale also ${seconds} s after the put of a value that lasts 60 s`, async () => {
+  test(`lists can still be stale ${seconds} s after a put with a 60 s TTL`, async () => {
     const { seen, staleReads } = await run({}, async (call) => {
       await call("PUT", "/new-brief?expiration_ttl=60", "x");
       await call("POST", `/edgelag/advance?seconds=${seconds}`);
@@ -225,7 +225,7 @@ for (const [seconds, brief] of cases) {
       const lists = [];
       for (let round = 0; round < 8; round++) {
         await call("PUT", `/new${round}`, "y");
-        lists.push(await listed(call, "/?prefix=new"));
+        lists.push(await listKeys(call, "/?prefix=new"));
       }
       return lists;
     });
@@ -242,8 +242,8 @@ for (const [seconds, brief] of cases) {
   });
 }
 
-// After two minutes, no cache or replica of Workers KV has an old value.
-test("bindings see the writes of the REST API", async () => {
+// Every Workers KV cache and replica converges within two minutes.
+test("bindings see REST API writes", async () => {
   const { staleReads } = await run({}, async (call) => {
     const namespace = "/client/v4/accounts/a/storage/kv/namespaces/kv";
     const entries = [
@@ -261,7 +261,7 @@ test("bindings see the writes of the REST API", async () => {
       texts.push((await call("GET", `/${key}`)).text);
     }
     assert.deepEqual(texts, ["x", "y", "", "w"]);
-    assert.equal((await listed(call, "/")).length, 3);
+    assert.equal((await listKeys(call, "/")).length, 3);
   });
   assert.deepEqual(staleReads, []);
 });

@@ -1,4 +1,4 @@
-// Schedules, search and shrinking, on made-up suites whose cause of failure is known.
+// Tests scheduling, search, and shrinking against fake suites with known failure causes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { report } from "../lib/test/report.js";
@@ -6,17 +6,19 @@ import { Schedule } from "../lib/test/schedule.js";
 import { search } from "../lib/test/search.js";
 import { shrink } from "../lib/test/shrink.js";
 
-const IDS = Array.from({ length: 32 }, (_, at) => at);
+const IDS = Array.from({ length: 32 }, (_, index) => index);
 
-test("decisions depend neither on the order of other keys nor on random names", () => {
+test("schedules ignore key order and random key names", () => {
   const known = [
     ["kv", "a"],
     ["kv", "b"],
     ["kv", "session:first"],
   ];
-  const decisions = (seed, keys, wanted) => {
+  const decisions = (seed, keys, targetKey) => {
     const schedule = new Schedule(seed, ["CDG", "NRT", "SYD", "GRU"], known);
-    return keys.map((key) => schedule.next("kv", key)).filter((_, at) => keys[at] === wanted);
+    return keys
+      .map((key) => schedule.next("kv", key))
+      .filter((_, index) => keys[index] === targetKey);
   };
 
   assert.deepEqual(decisions(1, ["b", "a", "x", "a"], "a"), decisions(1, ["a", "a"], "a"));
@@ -27,26 +29,26 @@ test("decisions depend neither on the order of other keys nor on random names", 
   assert.notDeepEqual(decisions(1, ["a", "a"], "a"), decisions(2, ["a", "a"], "a"));
 });
 
-test("shrinking finds exactly the reads that a failure needs, within its limit", async () => {
+test("shrinking finds the minimal set and respects its budget", async () => {
   let runs;
-  function shrunk(needed, limit) {
+  function runShrink(requiredIds, limit) {
     runs = 0;
     function attempt(ids) {
       runs++;
-      const fails = needed.every((id) => ids.includes(id));
+      const fails = requiredIds.every((id) => ids.includes(id));
       return fails ? ids : undefined;
     }
     return shrink(IDS, attempt, limit);
   }
-  // Bisection: at most two runs for each of the five halvings.
-  for (const id of IDS) assert.deepEqual(await shrunk([id], 10), { ids: [id], isMinimal: true });
-  assert.deepEqual(await shrunk([3, 17, 30], 1000), { ids: [3, 17, 30], isMinimal: true });
+  // Bisecting 32 IDs takes five steps of at most two runs each.
+  for (const id of IDS) assert.deepEqual(await runShrink([id], 10), { ids: [id], isMinimal: true });
+  assert.deepEqual(await runShrink([3, 17, 30], 1000), { ids: [3, 17, 30], isMinimal: true });
 
-  assert.equal((await shrunk([3, 17, 30], 5)).isMinimal, false);
+  assert.equal((await runShrink([3, 17, 30], 5)).isMinimal, false);
   assert.equal(runs, 5);
 });
 
-test("a failure that does not repeat, or needs no stale read, is no finding", async () => {
+test("flaky and unrelated failures are inconclusive", async () => {
   /** @type {[Function, RegExp][]} */
   const cases = [
     [(run) => run === 1, /passed when it ran again/],

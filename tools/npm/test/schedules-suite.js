@@ -1,19 +1,19 @@
-// A suite for the tests of `edgelag test`: the example application on Node.js, with a KV binding
-// that needs no wrangler. `node --test` may run this file too; without the argument it does
-// nothing.
+// A fixture suite for testing `edgelag test`. Runs the example app on Node.js with a minimal KV
+// client instead of wrangler. `node --test` may also pick up this file, so it's a no-op without a
+// variant argument.
 import assert from "node:assert/strict";
 import { createApp } from "../examples/sessions/src/app.js";
 
 function binding(namespace) {
   const send = async (method, key, body) => {
     const headers = { "EL-Location": "Paris", "EL-Namespace": namespace };
-    const answer = await fetch(`${process.env.EDGELAG_URL}/${encodeURIComponent(key)}`, {
+    const response = await fetch(`${process.env.EDGELAG_URL}/${encodeURIComponent(key)}`, {
       method,
       headers,
       body,
     });
-    assert.ok([200, 404].includes(answer.status), answer.statusText);
-    return answer.ok ? answer.text() : null;
+    assert.ok([200, 404].includes(response.status), response.statusText);
+    return response.ok ? response.text() : null;
   };
   return {
     get: (key) => send("GET", key),
@@ -33,7 +33,7 @@ async function suite(sessions) {
     return app.fetch(request, { NOTICES: binding("NOTICES") });
   };
 
-  // Stale reads that do no harm.
+  // Generate harmless stale reads for the shrinker to discard.
   for (const body of "abcdefghij") {
     await call("PUT", "/notice", { body });
     await call("GET", "/notice");

@@ -1,4 +1,4 @@
-// `edgelag test` as a whole, with the real server. Needs EDGELAG_BINARY.
+// End-to-end tests for `edgelag test` against the real server. Requires EDGELAG_BINARY.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -29,43 +29,43 @@ async function edgelagTest(...args) {
   return { out, progress, code };
 }
 
-// The expected read is the bug that was planted in examples/sessions/src/worker.js.
-test("the session that outlives its sign-out is found, shrunk, drawn and repeated", async () => {
-  const found = await edgelagTest(...suite("kv"));
-  assert.equal(found.code, 1, found.progress);
-  assert.match(found.progress, /FAILED, ([2-9]|\d\d) stale reads/, "there is something to shrink");
+// The search should find the bug planted in examples/sessions/src/worker.js.
+test("finds, shrinks, diagrams, and reproduces the sign-out bug", async () => {
+  const result = await edgelagTest(...suite("kv"));
+  assert.equal(result.code, 1, result.progress);
+  assert.match(result.progress, /FAILED, ([2-9]|\d\d) stale reads/, "there is something to shrink");
   assert.match(
-    found.out,
+    result.out,
     /the session outlives its sign-out[^]*One stale read makes the suite fail/,
   );
   assert.match(
-    found.out,
+    result.out,
     /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/,
   );
 
-  const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
+  const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(result.out);
   assert.match(readFileSync(join(cwd, `edgelag-seed-${seed}.svg`), "utf8"), /<svg[^]*<\/svg>/);
 
-  // Otherwise the second diagram would get another name.
+  // Delete the diagram so that the rerun reports the same filename.
   rmSync(join(cwd, `edgelag-seed-${seed}.svg`));
-  const repeated = await edgelagTest("--seed", seed, ...suite("kv"));
+  const rerun = await edgelagTest("--seed", seed, ...suite("kv"));
   const withoutToken = ({ out }) => out.replaceAll(/session(:|%3A)[\w-]+/g, "");
-  assert.equal(withoutToken(repeated), withoutToken(found));
+  assert.equal(withoutToken(rerun), withoutToken(result));
 });
 
-test("the fixed application passes, although it gets stale values", async () => {
+test("the fixed app passes despite stale reads", async () => {
   const { code, out } = await edgelagTest("--schedules", "3", ...suite("fixed"));
   assert.equal(code, 0);
   assert.match(out, /passed on 3 schedules with [1-9]\d* stale reads/);
 });
 
-test("the time limit ends the search after a schedule", async () => {
+test("the time limit stops the search after the current schedule", async () => {
   const { out } = await edgelagTest("--time-limit", "0s", ...suite("fixed"));
   assert.match(out, /passed on 1 schedule /);
 });
 
-// The codes are those of `edgelag test --help`.
-test("wrong arguments and the suite's own failures have the code 2", async () => {
+// `edgelag test --help` documents the exit codes.
+test("exits with 2 on invalid arguments or a broken suite", async () => {
   /** @type {[string[], RegExp][]} */
   const cases = [
     [["npm", "test"], /after `--`/],
@@ -83,12 +83,12 @@ test("wrong arguments and the suite's own failures have the code 2", async () =>
   }
 });
 
-test("Ctrl-C ends the children of the suite", { skip: process.platform === "win32" }, async () => {
+test("Ctrl-C kills the suite's children", { skip: process.platform === "win32" }, async () => {
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
 
   const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
-  // The connection stays open for as long as the grandchild lives.
+  // The grandchild holds this connection open, so a close tells us that it exited.
   const grandchild = `require("net").connect(${port}, "127.0.0.1")`;
   const child = start(
     script(

@@ -1,5 +1,5 @@
-// No server outlives the process that started it. The tests wait for events, so a failure is a
-// time-out.
+// Checks that a server never outlives its parent process. The tests wait for the server to exit,
+// so a leak shows up as a timeout.
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -13,9 +13,7 @@ import { startServer } from "../lib/index.js";
 const command = fileURLToPath(new URL("../bin/edgelag.js", import.meta.url));
 const library = new URL("../lib/index.js", import.meta.url);
 
-/**
- * Arguments of Node.js that start a server and print its address. The script ends with its input.
- */
+/** Node.js arguments for a script that starts a server, prints its URL, and exits on stdin EOF. */
 const SCRIPT = [
   "--input-type=module",
   "-e",
@@ -25,7 +23,7 @@ const SCRIPT = [
 ];
 const COMMAND = [command, "serve", "preset:workers-kv", "--address", "127.0.0.1:0"];
 
-async function answers(url) {
+async function isReachable(url) {
   try {
     await fetch(`${url}/edgelag/clock`);
     return true;
@@ -35,30 +33,30 @@ async function answers(url) {
 }
 
 /** @type {[string, string[], Function][]} */
-const ENDINGS = [
-  ["a process that ends", SCRIPT, (parent) => parent.stdin.end()],
-  ["a process that is killed", SCRIPT, (parent) => parent.kill("SIGKILL")],
-  ["the command that is killed", COMMAND, (parent) => parent.kill("SIGKILL")],
-  ["the command that is interrupted", COMMAND, (parent) => parent.kill("SIGINT")],
+const EXIT_CASES = [
+  ["its parent exits", SCRIPT, (parent) => parent.stdin.end()],
+  ["its parent is killed", SCRIPT, (parent) => parent.kill("SIGKILL")],
+  ["the CLI is killed", COMMAND, (parent) => parent.kill("SIGKILL")],
+  ["the CLI is interrupted", COMMAND, (parent) => parent.kill("SIGINT")],
 ];
-for (const [name, args, end] of ENDINGS) {
-  test(`the server ends with ${name}`, { timeout: 30_000 }, async ({ signal }) => {
+for (const [name, args, end] of EXIT_CASES) {
+  test(`the server exits when ${name}`, { timeout: 30_000 }, async ({ signal }) => {
     const parent = spawn(process.execPath, args);
     const [line] = await once(createInterface(parent.stdout), "line");
     const [url] = /http:\S+/.exec(line);
-    assert.ok(await answers(url));
+    assert.ok(await isReachable(url));
 
     end(parent);
     await once(parent, "exit");
-    while (await answers(url)) await setTimeout(50, null, { signal });
+    while (await isReachable(url)) await setTimeout(50, null, { signal });
   });
 }
 
-test("a server that cannot start says why", async () => {
+test("startup errors include the server's message", async () => {
   await assert.rejects(startServer({ scenario: "preset:nothing" }), /did not start.*nothing/s);
 });
 
-test("the command has the version and the exit code of the program", () => {
+test("the CLI forwards the binary's version and exit code", () => {
   const run = (args, env) =>
     spawnSync(process.execPath, [command, ...args], { encoding: "utf8", env });
   const { version } = JSON.parse(

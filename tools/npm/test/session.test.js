@@ -1,5 +1,5 @@
-// The expected values follow from Cloudflare's documentation: a city keeps a value for 60 seconds,
-// also "not found".
+// Tests the session client. Per Cloudflare's docs, each location caches a result for 60 seconds,
+// including "not found" (negative caching).
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { plugins, startServer } from "../lib/index.js";
@@ -26,7 +26,7 @@ test("each session has its own clock", async () => {
   );
 });
 
-test("why explains the last stale read, also after a fresh one", async () => {
+test("why explains the last stale read, even after a fresh one", async () => {
   const { paris, tokyo, advance, why } = await staleInTokyo();
   assert.equal(await why(), NO_STALE_READ);
   await tokyo.get("theme");
@@ -43,7 +43,7 @@ test("why explains the last stale read, also after a fresh one", async () => {
   assert.match(await why(), /^Stale read of "new" in NRT: no value instead of version 1/);
 });
 
-test("cities share a namespace, and namespaces share nothing", async () => {
+test("namespaces span locations but are isolated from each other", async () => {
   const { at, advance } = openSession(url);
   await at("Lima", "USERS").put("key", "user");
   await advance(5);
@@ -54,7 +54,7 @@ test("cities share a namespace, and namespaces share nothing", async () => {
   await assert.rejects(at("Atlantis").get("key"), /unknown location Atlantis/);
 });
 
-test("reset empties a store, and close ends it", async () => {
+test("reset clears a store, and close rejects further use", async () => {
   const { tokyo, reset, close, advance } = await staleInTokyo();
   await assert.rejects(advance("soon"), /advance failed/);
   await reset();
@@ -65,7 +65,7 @@ test("reset empties a store, and close ends it", async () => {
   await assert.rejects(tokyo.get("theme"), /has ended/);
 });
 
-test("each binding of the plugin has its own namespace, unless it names one", async () => {
+test("plugin bindings default to separate namespaces", async () => {
   const { A, B, C } = await plugins.edgelag.getNodeBindings([
     { name: "A", options: { url } },
     { name: "B", options: { url } },

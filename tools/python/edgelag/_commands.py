@@ -1,4 +1,4 @@
-"""The command `run`."""
+"""Wraps `edgelag run` as a Python function."""
 
 import os
 import re
@@ -6,7 +6,7 @@ import tempfile
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
 
-from ._errors import InputError, ScenarioWarning, error_of
+from ._errors import InputError, ScenarioWarning, exit_error
 from ._process import call
 from ._results import Results, load
 from ._toml import to_toml
@@ -39,50 +39,49 @@ def run(
     tasks: int = 100,
     timeout: float | None = None,
 ) -> Results:
-    """Runs a scenario: its one case, or one for each system, variant and value.
+    """Runs a scenario, with one case per combination of system, variant, and swept value.
 
     Args:
-        scenarios: Files, or "preset:NAME". Several scenarios are compared.
-        on: Runs the workload on these presets or files: `["workers-kv", "etcd"]`.
-        regions: Puts every system's replicas in these locations: `["FRA", "IAD"]`.
-        vary: Values by key: `{"ttl": ["1s", "10s"]}`. All combinations run. With one system, each
-            key becomes a column of the tables, under its full path, with numbers in seconds, bytes
-            or 1/s.
-        require: Thresholds, such as `["staleness.max < 5s"]`. They add to those of the scenario.
-        minimize: A metric, such as "cost", by which to choose among the cases that pass; or a
-            setting, such as "concurrency", whose lowest passing value is then in `solved`.
-        maximize: Like `minimize`, but for the highest value, such as "hit_ratio" or "ttl".
+        scenarios: File paths or "preset:NAME". Pass several to compare them.
+        on: Presets or files to run the workload on: `["workers-kv", "etcd"]`.
+        regions: Replica locations for every system: `["FRA", "IAD"]`.
+        vary: Values to sweep, by key: `{"ttl": ["1s", "10s"]}`. Runs every combination. With a
+            single system, each key adds a table column named after its full path, with values in
+            seconds, bytes, or 1/s.
+        require: Thresholds to add to the scenario, such as `["staleness.max < 5s"]`.
+        minimize: The objective. A metric, such as "cost", selects the best passing case. A setting,
+            such as "concurrency", searches for the lowest passing value (see `Results.solved`).
+        maximize: Like `minimize`, but seeks the highest value, for example of "hit_ratio" or "ttl".
         show: The metrics to show first in the summary, such as `["stale_rate", "cost"]`.
         set: Overrides by key: `{"trials": 20, "ttl": "30s"}`. A key can be shortened to any unique
             suffix. Quantities are strings with a unit; durations also accept `timedelta`. A dict
             replaces a whole table. `None` removes an optional key.
-        effort: Multiplies the budget, which is about 20 CPU seconds per case.
-        each_trial: Adds the table `trials`, with the value of each metric in each trial.
-        out: The output folder. By default, results are kept only in memory. Finished
-            trials are saved in `out`: after an interruption, the same call resumes.
-        threads: Defaults to the number of cores. With an executor, threads per task (default 1).
-            Results do not depend on it.
-        progress: Whether to show the progress in a notebook or on a terminal.
+        effort: Scales the default budget of about 20 CPU seconds per case.
+        each_trial: Whether to include the `trials` table of per-trial metrics.
+        out: The output directory. Finished trials are checkpointed here, so repeating an
+            interrupted call resumes the run. By default, results are kept only in memory.
+        threads: The thread count (default: one per core), or threads per task with an executor
+            (default: 1). Doesn't affect the results.
+        progress: Whether to display progress in a notebook or terminal.
         options: Extra command-line flags, such as `["--skip-bad-rows"]`.
-        executor: Runs the trials: any `concurrent.futures.Executor`, a Dask client, a
-            `RayExecutor`, or a submitit executor. Its workers need the same version of this
-            package. The results do not depend on it.
+        executor: Where to run trials: any `concurrent.futures.Executor`, a Dask client, a
+            `RayExecutor`, or a submitit executor. Workers must have the same version of this
+            package. Doesn't affect the results.
         tasks: The maximum number of tasks per round of trials. Use a few per worker.
-        timeout: After this many seconds without a response, unfinished tasks are submitted again,
-            and the first response wins. By default, only failed tasks are retried.
+        timeout: Seconds to wait for any response before resubmitting unfinished tasks. The first
+            response for each task wins. By default, only failed tasks are retried.
 
     Raises:
         InputError: The scenario or an argument is invalid.
-        Error: A file cannot be read or written, the program was stopped, or a task has failed five
-            times.
+        Error: File I/O failed, the subprocess was terminated, or a task failed five times.
     """
-    workers = _workers(executor, tasks, timeout, threads)
+    workers = _make_workers(executor, tasks, timeout, threads)
 
-    flags = [f"--on={system}" for system in _texts(on)]
-    flags += [f"--regions={place}" for place in _texts(regions)]
-    flags += [f"--vary={key}={_values(values)}" for key, values in (vary or {}).items()]
-    flags += [f"--require={threshold}" for threshold in _texts(require)]
-    flags += [f"--show={metric}" for metric in _texts(show)]
+    flags = [f"--on={system}" for system in _string_list(on)]
+    flags += [f"--regions={region}" for region in _string_list(regions)]
+    flags += [f"--vary={key}={_format_sweep(values)}" for key, values in (vary or {}).items()]
+    flags += [f"--require={threshold}" for threshold in _string_list(require)]
+    flags += [f"--show={metric}" for metric in _string_list(show)]
     flags += [f"--set={key}={to_toml(value)}" for key, value in (set or {}).items()]
 
     optional = {
@@ -97,27 +96,27 @@ def run(
     if workers:
         flags.append("--executor")
 
-    return _results(scenarios, [*flags, *options], out, progress, workers)
+    return _run_and_load(scenarios, [*flags, *options], out, progress, workers)
 
 
-def _texts(values: Path | Iterable[Path]) -> list[str]:
-    """One value or several as a list. A single text is one value, not a sequence of letters."""
+def _string_list(values: Path | Iterable[Path]) -> list[str]:
+    """Normalizes one or more values to a list, treating a bare string as a single value."""
     if isinstance(values, (str, os.PathLike)):
         return [os.fspath(values)]
     return [os.fspath(value) for value in values]
 
 
-def _values(values: object) -> str:
-    """The values of `--vary`: a list without its brackets, or a table such as a range."""
+def _format_sweep(values: object) -> str:
+    """Formats a `--vary` value as an unbracketed list or an inline table, such as a range."""
     text = to_toml(values)
     return text[1:-1] if text.startswith("[") else text
 
 
-def _workers(
+def _make_workers(
     executor: Executor | None, tasks: int, timeout: float | None, threads: int | None
 ) -> Workers | None:
-    """The workers of the executor, if there is one."""
-    # `not timeout > 0` also refuses NaN.
+    """Validates the task options and wraps `executor`. Returns None for a local run."""
+    # Unlike `timeout <= 0`, `not timeout > 0` rejects NaN.
     if tasks < 1 or (timeout is not None and not timeout > 0):
         raise InputError("tasks and timeout must be positive")
 
@@ -126,29 +125,29 @@ def _workers(
     return Workers(executor, tasks, timeout, options=[f"--threads={threads or 1}"])
 
 
-def _results(
+def _run_and_load(
     scenarios: Sequence[Path],
     flags: list[str],
     out: Path | None,
     progress: bool,
     workers: Workers | None,
 ) -> Results:
-    """Calls the program and loads its results. Its warnings become warnings of Python."""
-    paths = _texts(scenarios)
+    """Runs the binary, loads the results, and reissues CLI warnings as `ScenarioWarning`."""
+    paths = _string_list(scenarios)
     if "-" in paths:
         raise InputError("a scenario must be a file or a preset, not standard input")
 
-    with tempfile.TemporaryDirectory(prefix="edgelag-") as temporary:
-        folder = temporary if out is None else os.fspath(out)
-        arguments = ["run", "--color=never", f"--out={folder}", *flags, "--", *paths]
+    with tempfile.TemporaryDirectory(prefix="edgelag-") as temp_dir:
+        out_dir = temp_dir if out is None else os.fspath(out)
+        arguments = ["run", "--color=never", f"--out={out_dir}", *flags, "--", *paths]
         exit_code, messages = call(arguments, workers, progress)
         if exit_code not in EXIT_CODES_WITH_RESULTS:
-            raise error_of(exit_code, messages)
-        results = load(folder)
+            raise exit_error(exit_code, messages)
+        results = load(out_dir)
     results.exit_code = exit_code
 
-    # Indented lines continue a message. Notes say what a setting does not change, so they are
-    # warnings, too.
+    # Treat notes as warnings because they flag what a setting doesn't affect. Indented lines are
+    # continuation lines.
     for message in re.findall(r"^(?:warning|note): (.*(?:\n .*)*)", messages, re.M):
         warnings.warn(message, ScenarioWarning, stacklevel=3)
     return results

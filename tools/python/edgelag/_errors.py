@@ -1,12 +1,12 @@
 """Errors and warnings."""
 
-# Exit codes of the program.
-WRONG_INPUT = 2
+# CLI exit codes.
+INVALID_INPUT = 2
 SYSTEM_ERROR = 4
 
 
 class Error(Exception):
-    """A command has failed.
+    """An edgelag command failed.
 
     The message comes from the CLI. A failed threshold is a result, not an error.
     """
@@ -20,13 +20,13 @@ class ScenarioWarning(UserWarning):
     """The results may be misleading, for example because the duration is too short."""
 
 
-def error_of(exit_code: int, message: str) -> Error:
-    """The exception for an exit code of the program and its standard error."""
+def exit_error(exit_code: int, message: str) -> Error:
+    """Builds an exception from the binary's exit code and stderr."""
     message = message.strip().removeprefix("error: ")
-    if exit_code == WRONG_INPUT:
+    if exit_code == INVALID_INPUT:
         return InputError(message)
     if exit_code == SYSTEM_ERROR:
         return Error(message)
 
-    ending = f"signal {-exit_code}" if exit_code < 0 else f"exit code {exit_code}"
-    return Error(f"edgelag ended with {ending}\n{message}".strip())
+    status = f"signal {-exit_code}" if exit_code < 0 else f"exit code {exit_code}"
+    return Error(f"edgelag ended with {status}\n{message}".strip())

@@ -1,4 +1,4 @@
-"""Runs one command of the program: reads its messages and answers its requests for trials."""
+"""Manages the edgelag subprocess, collecting its diagnostics and serving its trial requests."""
 
 import contextlib
 import enum
@@ -9,40 +9,40 @@ import threading
 from collections.abc import Generator
 from typing import IO
 
-from ._program import environment, program
+from ._program import environment, find_binary
 from ._progress import Progress
 from ._workers import Workers
 
 PROGRESS = re.compile(r"progress: (?P<text>(?P<percent>\d+)% of .*)")
-# Seconds that the program gets to save its finished trials before it is killed.
-TIME_TO_STOP = 10
+# How long the child gets to save finished trials before it is killed.
+GRACE_PERIOD_SECONDS = 10
 
 
 class Event(enum.Enum):
-    """What a thread has read from an output of the program."""
+    """An event from the threads that read the child's stdout and stderr."""
 
     MESSAGE = enum.auto()
-    """A line of standard error."""
+    """A line from stderr."""
     PLAN = enum.auto()
-    """What workers need to run any trial."""
+    """The serialized plan, which workers need to run trials."""
     TRIALS = enum.auto()
     """A request for a round of trials."""
     END = enum.auto()
-    """One of the two outputs is closed."""
+    """EOF on stdout or stderr."""
 
 
 Events = queue.SimpleQueue[tuple[Event, bytes]]
 
 
 def call(arguments: list[str], workers: Workers | None, show_progress: bool) -> tuple[int, str]:
-    """The exit code and the standard error of the program.
+    """Runs the binary and returns its exit code and stderr, excluding progress lines.
 
-    Any exception, also KeyboardInterrupt, stops it.
+    Terminates the child on any exception, including KeyboardInterrupt.
     """
     events: Events = queue.SimpleQueue()
     pipe = subprocess.PIPE
     child = subprocess.Popen(
-        [program(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment()
+        [find_binary(), *arguments], stdin=pipe, stdout=pipe, stderr=pipe, env=environment()
     )
     try:
         assert child.stdin and child.stdout and child.stderr
@@ -59,28 +59,30 @@ def call(arguments: list[str], workers: Workers | None, show_progress: bool) -> 
 
 
 def _stop(child: subprocess.Popen[bytes]) -> None:
-    """Waits until the program has saved its finished trials.
+    """Terminates the child, allowing it a grace period to save finished trials.
 
-    It may have had the Ctrl-C of a terminal already.
+    The child may have already received a Ctrl-C from the terminal.
     """
     child.terminate()
 
-    # The end of its input wakes it if it waits for workers.
+    # Closing stdin unblocks a child that is waiting for worker responses.
     if child.stdin:
         with contextlib.suppress(OSError):
             child.stdin.close()
 
     try:
-        child.wait(TIME_TO_STOP)
+        child.wait(GRACE_PERIOD_SECONDS)
     except subprocess.TimeoutExpired:
         child.kill()
         child.wait()
 
 
-def _serve(events: Events, answers: IO[bytes], workers: Workers | None, progress: Progress) -> str:
-    """Handles events until both outputs have ended, and returns the messages.
+def _serve(
+    events: Events, child_stdin: IO[bytes], workers: Workers | None, progress: Progress
+) -> str:
+    """Handles events until stdout and stderr both close, then returns the diagnostics.
 
-    It runs on the caller's thread, as notebooks and MPI need.
+    The loop runs on the calling thread because notebooks and MPI require it.
     """
     messages = []
     open_streams = 2
@@ -90,11 +92,11 @@ def _serve(events: Events, answers: IO[bytes], workers: Workers | None, progress
             if current_round is not None and events.empty():
                 output = next(current_round, None)
                 if output is None:
-                    # An empty answer ends the round.
-                    _answer(answers, b"")
+                    # An empty response marks the end of the round.
+                    _respond(child_stdin, b"")
                     current_round = None
                 elif output:
-                    _answer(answers, output)
+                    _respond(child_stdin, output)
                 continue
 
             event, content = events.get()
@@ -116,17 +118,17 @@ def _serve(events: Events, answers: IO[bytes], workers: Workers | None, progress
     return "".join(messages)
 
 
-def _answer(answers: IO[bytes], output: bytes) -> None:
-    """Sends the output of a task to the program, after a line with its length."""
-    # If the program has ended, its exit code and its message say why. Windows reports a broken pipe
-    # as another error.
+def _respond(child_stdin: IO[bytes], output: bytes) -> None:
+    """Sends task output to the child as a length-prefixed frame."""
+    # Ignore a broken pipe, since the child's exit code and stderr explain the failure. Windows
+    # raises a different OSError than BrokenPipeError.
     with contextlib.suppress(OSError):
-        answers.write(b"%d\n%b" % (len(output), output))
-        answers.flush()
+        child_stdin.write(b"%d\n%b" % (len(output), output))
+        child_stdin.flush()
 
 
 def _read_requests(stream: IO[bytes], events: Events) -> None:
-    """Picks the requests for workers out of standard output. They begin with a record separator."""
+    """Queues worker requests from stdout. Each starts with an ASCII record separator (0x1E)."""
     with stream:
         for line in stream:
             kind, _, rest = line.partition(b" ")

@@ -1,4 +1,4 @@
-"""Finds the program `edgelag`, and prepares its environment."""
+"""Locates the `edgelag` binary and sets up its environment."""
 
 import functools
 import importlib.metadata
@@ -8,12 +8,12 @@ import shutil
 from ._errors import Error
 
 
-def program() -> str:
-    """The path to the `edgelag` binary.
+def find_binary() -> str:
+    """Returns the path to the `edgelag` binary.
 
     Checks EDGELAG_PROGRAM, then the binary installed with this module, then PATH.
     """
-    path = os.environ.get("EDGELAG_PROGRAM") or _installed() or shutil.which("edgelag")
+    path = os.environ.get("EDGELAG_PROGRAM") or _bundled_binary() or shutil.which("edgelag")
     if path is None:
         raise Error(
             "the program edgelag is not installed; install the wheel, or name it in EDGELAG_PROGRAM"
@@ -22,16 +22,16 @@ def program() -> str:
 
 
 def environment() -> dict[str, str]:
-    """Variables that make the program report its progress often, and end with this process."""
+    """Builds an environment that makes the child report progress often and exit with its parent."""
     return {"EDGELAG_PROGRESS_MS": "250", **os.environ, "EDGELAG_PARENT_PID": str(os.getpid())}
 
 
 @functools.cache
-def _installed() -> str | None:
-    """The program of the wheel.
+def _bundled_binary() -> str | None:
+    """Returns the path to the binary installed by the wheel, if any.
 
-    Notebooks and workers often run in an environment that is not activated, so PATH does not lead
-    to it.
+    Notebooks and workers often run without activating their virtual environment, so the binary may
+    not be on PATH.
     """
     try:
         files = importlib.metadata.files("edgelag") or []

@@ -1,4 +1,4 @@
-"""Shows the progress of a command."""
+"""Progress reporting for notebooks and terminals."""
 
 import html
 import sys
@@ -6,16 +6,16 @@ from typing import Any
 
 
 class Progress:
-    """A bar in a notebook, a line on a terminal, and nothing elsewhere.
+    """A progress indicator that is erased on close.
 
-    It disappears at the end.
+    Renders as a bar in notebooks and a status line in terminals, and is silent elsewhere.
     """
 
-    def __init__(self, is_wanted: bool) -> None:
-        # IPython is loaded if this is a notebook; it is no dependency.
+    def __init__(self, enabled: bool) -> None:
+        # Avoid depending on IPython. A notebook will have imported it already.
         shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
-        self._in_notebook = is_wanted and hasattr(shell, "kernel")
-        self._on_terminal = is_wanted and sys.stderr is not None and sys.stderr.isatty()
+        self._in_notebook = enabled and hasattr(shell, "kernel")
+        self._on_terminal = enabled and sys.stderr is not None and sys.stderr.isatty()
         self._display: Any = None
         self._is_shown = False
 

@@ -1,4 +1,4 @@
-"""An executor for Ray, which has none."""
+"""Adapts Ray to the executor interface, which it doesn't provide natively."""
 
 import importlib
 from collections.abc import Callable
@@ -6,7 +6,7 @@ from typing import Any
 
 
 class RayExecutor:
-    """Submits tasks to the cluster of `ray.init`.
+    """An executor that submits tasks to the cluster connected by `ray.init`.
 
     Accepts Ray task options, such as `num_cpus=4`.
     """
@@ -15,7 +15,7 @@ class RayExecutor:
         self._call = importlib.import_module("ray").remote(_call).options(**options)
 
     def submit(self, function: Callable[..., Any], /, *args: Any) -> "RayTask":
-        """Starts `function(*args)` on a worker."""
+        """Schedules `function(*args)` on a worker."""
         return RayTask(self._call.remote(function, *args))
 
 
@@ -24,7 +24,7 @@ def _call(function: Callable[..., Any], *args: Any) -> Any:
 
 
 class RayTask:
-    """A future. Canceling Ray's own future would leave the task in the cluster's queue."""
+    """A future that cancels the underlying task. Ray's own future would leave it queued."""
 
     def __init__(self, reference: Any) -> None:
         self._reference = reference

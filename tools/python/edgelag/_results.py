@@ -1,4 +1,4 @@
-"""The results of a command."""
+"""Loads a results directory and exposes its tables and charts."""
 
 import base64
 import html
@@ -10,7 +10,7 @@ from typing import Any
 
 from ._table import Table, as_html, as_text, printable, read_table, swept_keys
 
-# How to get the tables that not all results have.
+# Hints for the error raised when an optional table is missing.
 HINTS = {
     "trials": "pass each_trial=True",
     "thresholds": "pass require=[…], minimize=… or maximize=…",
@@ -27,56 +27,56 @@ class Picture:
     svg: str = field(repr=False)
 
     def _repr_html_(self) -> str:
-        # As an image, a chart from somebody else's folder can neither run scripts nor load
-        # anything.
+        # The SVG may be untrusted. An <img> tag stops it from running scripts or loading resources.
         source = base64.b64encode(self.svg.encode()).decode()
         return f'<img alt="{html.escape(self.name)}" src="data:image/svg+xml;base64,{source}">'
 
 
 class Results:
-    """An in-memory snapshot of a results folder, unaffected by later runs.
+    """An in-memory snapshot of a results directory, unaffected by later runs.
 
-    Each CSV file is exposed as a `Table` attribute: `summary`, `thresholds`, `trials`,
-    `latency` and the others in `tables`. Each table with cases has a column for each varied key.
+    Each CSV file is a `Table` attribute, such as `summary`, `thresholds`, `trials`, or `latency`.
+    See `tables` for the full list. Tables with a `case` column also get one column per swept key.
     """
 
     def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
         self.files = files
-        """The content of each file, by name."""
+        """File contents, keyed by file name."""
         self.exit_code = exit_code
-        """0: pass; 1: fail; 3: inconclusive. None after `load`."""
+        """0 for pass, 1 for fail, or 3 for inconclusive. None for results from `load`."""
         self.manifest: dict[str, Any] = json.loads(files["run.json"])
-        """run.json: the version, the seed, the merged scenario, and the command to repeat it."""
+        """The parsed run.json: version, seed, merged scenario, and command to reproduce the run."""
         self._tables: dict[str, Table] = {}
 
     @property
     def headline(self) -> str:
-        """The lines of the summary: the verdict, the worst impact and the main findings."""
+        """The summary text, covering the verdict, worst impact, and main findings."""
         return "\n".join(printable(line) for line in self._stored_summary().get("lines", []))
 
     @property
     def outcome(self) -> str | None:
-        """The verdict: "pass", "fail" or "inconclusive". None if the scenario asks for none."""
+        """The verdict ("pass", "fail", or "inconclusive"), or None if the scenario needs none."""
         return self.manifest.get("outcome")
 
     @property
     def chosen(self) -> list[str]:
-        """The recommended cases: none, one, or several that tie."""
+        """The recommended case names, if any. Multiple entries indicate a tie."""
         return list(self.manifest.get("chosen", []))
 
     @property
     def solved(self) -> list[dict[str, Any]]:
-        """If the objective is a setting: its `value` for each system, variant or varied `case`.
+        """The search results when optimizing a setting, one per system, variant, or sweep point.
 
-        The value is in seconds, bytes or per second, and None unless one passes the thresholds.
+        Each entry has a `case` and a `value` in seconds, bytes, or 1/s. `value` is None if no
+        candidate passes the thresholds.
         """
         return list(self.manifest.get("solved", []))
 
     @property
     def best(self) -> dict[str, Any] | None:
-        """The row of `thresholds` with the objective and the varied keys of the chosen case.
+        """The chosen case's objective row from `thresholds`, including its swept keys.
 
-        It is None unless exactly one case is chosen.
+        None unless exactly one case was chosen.
         """
         for row in self.thresholds.rows():
             is_objective = row["kind"] in ("minimize", "maximize")
@@ -86,7 +86,7 @@ class Results:
 
     @property
     def tables(self) -> list[str]:
-        """The names of the tables."""
+        """The table names available as attributes."""
         return [name.removesuffix(".csv") for name in self.files if name.endswith(".csv")]
 
     @property
@@ -100,12 +100,12 @@ class Results:
         return pictures
 
     def __getattr__(self, name: str) -> Table:
-        # pickle and notebooks look for special names, also before __init__ has run.
+        # pickle and notebooks probe for special attributes, sometimes before __init__ runs.
         if name.startswith("_") or name == "files":
             raise AttributeError(name)
 
         if name not in self.tables:
-            # Python calls this method also if the property `best` finds no table `thresholds`.
+            # Python also falls back to __getattr__ when `best` fails to find `thresholds`.
             missing = "thresholds" if name == "best" else name
             hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
             raise AttributeError(f"these results have no table {missing!r}; {printable(hint)}")
@@ -120,23 +120,23 @@ class Results:
         return [*super().__dir__(), *self.tables]
 
     def _with_swept_keys(self, table: Table) -> Table:
-        """The table with a column for each varied key, after the column `case`."""
+        """Returns a copy of `table` with one column per swept key inserted after `case`."""
         summary = self.summary
-        added = []
+        sweep_columns = []
         for key in swept_keys(list(summary)):
-            value_of_case = dict(zip(summary["case"], summary[key]))
+            value_by_case = dict(zip(summary["case"], summary[key]))
             name = f"sweep.{key}" if key in table else key
-            added.append((name, [value_of_case.get(case) for case in table["case"]]))
+            sweep_columns.append((name, [value_by_case.get(case) for case in table["case"]]))
 
         columns = list(table.items())
         after_case = list(table).index("case") + 1
-        return Table(columns[:after_case] + added + columns[after_case:])
+        return Table(columns[:after_case] + sweep_columns + columns[after_case:])
 
     def _stored_summary(self) -> dict[str, Any]:
         return dict(self.manifest.get("summary", {}))
 
     def _overview_rows(self) -> list[list[str]]:
-        """The first table of the summary, with its headings as the first row."""
+        """Returns the first summary table's rows, starting with the header."""
         tables = self._stored_summary().get("tables")
         if not tables:
             return []
@@ -173,17 +173,17 @@ class Results:
 
 
 def load(folder: str | os.PathLike[str]) -> Results:
-    """Reads a results folder, for example after `edgelag report`.
+    """Loads a results directory, such as one written by `edgelag report`.
 
     Raises:
-        OSError: The folder has no run.json.
+        OSError: The directory has no run.json.
     """
     manifest = Path(folder, "run.json").read_bytes()
 
     files = {}
     for name in json.loads(manifest)["files"]:
         path = Path(folder, name)
-        # The folder may come from somebody else, so only its own regular files are read.
+        # The directory may be untrusted, so guard against path traversal and symlinks.
         is_inside = Path(name).name == name
         if is_inside and path.is_file() and not path.is_symlink():
             files[path.name] = path.read_bytes()

@@ -1,4 +1,4 @@
-"""Python values as TOML, for `--set`."""
+"""Serializes Python values as TOML for `--set` and `--vary`."""
 
 import json
 import numbers
@@ -9,7 +9,7 @@ from typing import Any
 
 
 def to_toml(value: object) -> str:
-    """A value on one line. `None` is "off", which removes an optional key."""
+    """Formats a value as inline TOML. `None` becomes "off", which removes an optional key."""
     if value is None:
         return '"off"'
     if isinstance(value, bool):
@@ -19,7 +19,7 @@ def to_toml(value: object) -> str:
     if isinstance(value, timedelta):
         return _duration(value)
     if hasattr(value, "tolist"):
-        return to_toml(_without_numpy(value))
+        return to_toml(_to_builtin(value))
     if isinstance(value, numbers.Integral):
         return str(int(value))
     if isinstance(value, numbers.Real):
@@ -29,7 +29,7 @@ def to_toml(value: object) -> str:
         entries = [f"{_string(str(key))} = {to_toml(item)}" for key, item in value.items()]
         return "{" + ", ".join(entries) + "}"
 
-    # The order of a set differs between processes, and so would the results.
+    # Reject sets: their iteration order varies by process, so results wouldn't be reproducible.
     if isinstance(value, Iterable) and not isinstance(value, (bytes, Set)):
         return "[" + ", ".join(to_toml(item) for item in value) + "]"
 
@@ -39,21 +39,21 @@ def to_toml(value: object) -> str:
 
 
 def _string(text: str) -> str:
-    # The escapes of JSON are also those of TOML, which forbids one more character.
+    # JSON escapes are valid in TOML, but TOML also requires escaping DEL.
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
 def _duration(duration: timedelta) -> str:
-    """The duration in the largest unit that makes it a whole number."""
+    """Formats a duration in the largest unit (s, ms, or us) that gives an integer."""
     for unit, name in [(timedelta(seconds=1), "s"), (timedelta(milliseconds=1), "ms")]:
         if not duration % unit:
             return f'"{duration // unit}{name}"'
     return f'"{duration // timedelta(microseconds=1)}us"'
 
 
-def _without_numpy(value: Any) -> object:
-    """A number or an array of numpy or pandas as plain Python."""
-    # Durations in nanoseconds would become numbers without a unit.
+def _to_builtin(value: Any) -> object:
+    """Converts a NumPy or pandas scalar or array to built-in Python types."""
+    # `tolist` would turn nanosecond durations into bare integers, losing the unit.
     if str(getattr(value, "dtype", "")) == "timedelta64[ns]":
         value = value.astype("timedelta64[us]")
     return value.tolist()

@@ -1,4 +1,4 @@
-"""Runs trials on an executor. src/cli/run/executor.rs describes the protocol."""
+"""Distributes trials across an executor. See src/cli/run/executor.rs for the protocol."""
 
 import contextlib
 import subprocess
@@ -8,38 +8,38 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from ._errors import Error, InputError, error_of
-from ._program import environment, program
+from ._errors import Error, InputError, exit_error
+from ._program import environment, find_binary
 
-# A task that fails this often will fail again.
-ATTEMPTS = 5
+# Treat a task's failure as permanent after this many attempts.
+MAX_ATTEMPTS = 5
 
 
 class Executor(Protocol):
-    """Anything that submits calls like `concurrent.futures.Executor`.
+    """An object with a `submit` method like that of `concurrent.futures.Executor`.
 
-    Its futures need `done`, `result` and `cancel`.
+    The returned futures must implement `done`, `result`, and `cancel`.
     """
 
     def submit(self, function: Callable[..., Any], /, *args: Any) -> Any: ...
 
 
 def run_task(
-    plan: bytes, trials: list[str], options: list[str], _unique: str
+    plan: bytes, trials: list[str], options: list[str], _nonce: str
 ) -> tuple[int, bytes, str]:
-    """Runs on a worker.
+    """Runs trials on a worker and returns the exit code, stdout, and stderr.
 
-    The last argument keeps Dask from answering a new attempt with the result of an old one.
+    `_nonce` prevents Dask from reusing an earlier attempt's cached result on a retry.
     """
     task = " ".join(trials).encode() + b"\n" + plan
-    command = [program(), "worker", "--color=never", *options]
-    ran = subprocess.run(command, input=task, capture_output=True, env=environment())
-    return ran.returncode, ran.stdout, ran.stderr.decode(errors="replace")
+    command = [find_binary(), "worker", "--color=never", *options]
+    result = subprocess.run(command, input=task, capture_output=True, env=environment())
+    return result.returncode, result.stdout, result.stderr.decode(errors="replace")
 
 
 @dataclass
 class Task:
-    """Trials that one worker runs, and the attempts that have not answered yet."""
+    """A batch of trials for one worker, with a future for each pending attempt."""
 
     trials: list[str]
     futures: list[Any] = field(default_factory=list)
@@ -48,7 +48,7 @@ class Task:
 
 @dataclass
 class Workers:
-    """Divides rounds of trials into tasks, and submits a task again if its worker fails."""
+    """A scheduler that splits each round of trials into tasks and retries failed tasks."""
 
     executor: Executor
     tasks: int
@@ -57,45 +57,45 @@ class Workers:
     plan: bytes = b""
 
     def run(self, trials: list[str]) -> Generator[bytes, None, None]:
-        """Yields the output of each task when it arrives, and b"" while it waits."""
-        # Neighboring trials take about the same time, so each task gets a part of all.
+        """Yields each task's output as it completes, and b"" between polls."""
+        # Adjacent trials have similar run times, so assign them round-robin to balance the load.
         count = min(self.tasks, len(trials))
-        waiting = [Task(trials[first::count]) for first in range(count)]
+        pending = [Task(trials[first::count]) for first in range(count)]
 
         try:
-            self._submit(waiting)
-            last_answer = time.monotonic()
-            while waiting:
-                for task in list(waiting):
-                    output = self._output(task)
+            self._submit(pending)
+            last_response = time.monotonic()
+            while pending:
+                for task in list(pending):
+                    output = self._poll(task)
                     if output is not None:
-                        waiting.remove(task)
+                        pending.remove(task)
                         _cancel(task)
                         yield output
-                        last_answer = time.monotonic()
+                        last_response = time.monotonic()
 
-                silence = time.monotonic() - last_answer
-                if waiting and self.timeout is not None and silence > self.timeout:
-                    self._submit_after_timeout(waiting)
-                    last_answer = time.monotonic()
+                idle_time = time.monotonic() - last_response
+                if pending and self.timeout is not None and idle_time > self.timeout:
+                    self._submit_after_timeout(pending)
+                    last_response = time.monotonic()
 
                 yield b""
-                # Not all futures have callbacks, so this polls. It polls less in a long wait,
-                # because each poll may go to a scheduler.
-                time.sleep(min(0.005 + silence / 10, 1))
+                # Poll, because not all futures support callbacks. Back off while idle, since each
+                # poll may query a scheduler.
+                time.sleep(min(0.005 + idle_time / 10, 1))
         finally:
-            for task in waiting:
+            for task in pending:
                 _cancel(task)
 
     def _submit_after_timeout(self, tasks: list[Task]) -> None:
-        if any(task.attempts >= ATTEMPTS for task in tasks):
+        if any(task.attempts >= MAX_ATTEMPTS for task in tasks):
             raise Error(
-                f"no worker has answered within {self.timeout:g} s, after {ATTEMPTS} attempts"
+                f"no worker has answered within {self.timeout:g} s, after {MAX_ATTEMPTS} attempts"
             )
         self._submit(tasks)
 
     def _submit(self, tasks: list[Task]) -> None:
-        # submitit makes one job array of the tasks of a batch.
+        # submitit combines a batch into a single job array.
         batch = getattr(self.executor, "batch", contextlib.nullcontext)
         try:
             with batch():
@@ -106,10 +106,10 @@ class Workers:
         except Exception as error:
             raise Error(f"the executor takes no more tasks: {error}") from error
 
-    def _output(self, task: Task) -> bytes | None:
-        """The output of the first attempt that has succeeded; None if there is none yet.
+    def _poll(self, task: Task) -> bytes | None:
+        """Returns the first successful attempt's output, or None if the task is still pending.
 
-        After a failed attempt, it submits the task again.
+        Retries a failed task, but raises on invalid input or once all attempts have failed.
         """
         failure: BaseException | None = None
         finished = [future for future in task.futures if future.done()]
@@ -123,22 +123,22 @@ class Workers:
 
             if exit_code == 0:
                 return bytes(output)
-            failure = error_of(exit_code, message)
+            failure = exit_error(exit_code, message)
             if isinstance(failure, InputError):
                 raise failure
 
         if failure is None:
             return None
-        if task.attempts < ATTEMPTS:
+        if task.attempts < MAX_ATTEMPTS:
             self._submit([task])
         elif not task.futures:
-            message = f"a task has failed {ATTEMPTS} times, at last with: {failure!r}"
+            message = f"a task has failed {MAX_ATTEMPTS} times, at last with: {failure!r}"
             raise Error(message) from failure
         return None
 
 
 def _cancel(task: Task) -> None:
     for future in task.futures:
-        # The executor may be broken already; that must not hide the first error.
+        # Don't let a broken executor mask the original error.
         with contextlib.suppress(Exception):
             future.cancel()

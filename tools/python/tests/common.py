@@ -1,4 +1,4 @@
-"""What the tests share."""
+"""Shared test fixtures and helpers."""
 
 import os
 import re
@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAM = Path(sys.executable).with_name("edgelag")
 TTL = "namespace.kv.cache.edge.ttl"
-# Four points. The threshold excludes the long TTLs, and the others tie.
+# A four-point sweep. The two long TTLs fail the threshold, and the two short ones tie.
 PLAN = f"""
 seed = 3
 trials = 12
@@ -39,36 +39,36 @@ mix = {{ read = 0.9, write = 0.1 }}
 
 
 class InFolder(unittest.TestCase):
-    """Each test runs in an empty folder with plan.toml."""
+    """A base class that runs each test in a temporary directory containing only plan.toml."""
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
-        os.chdir(folder.name)
+        os.chdir(directory.name)
         Path("plan.toml").write_text(PLAN)
 
-    def assert_same_as_program(self, folder, *arguments):
-        """The expected bytes are those of the program in one process, without Python."""
-        ran = subprocess.run(
+    def assert_same_as_program(self, directory, *arguments):
+        """Asserts that `directory` is byte-identical to the output of a single-process CLI run."""
+        result = subprocess.run(
             [PROGRAM, *arguments, "--quiet", "--out=expected"], capture_output=True, text=True
         )
-        self.assertIn(ran.returncode, (0, 1, 3), ran.stderr)
+        self.assertIn(result.returncode, (0, 1, 3), result.stderr)
 
-        expected = files_in("expected")
-        actual = files_in(folder)
+        expected = read_files("expected")
+        actual = read_files(directory)
         self.assertIn("summary.csv", expected)
         self.assertEqual(sorted(actual), sorted(expected))
-        differing = [name for name in expected if actual[name] != expected[name]]
-        self.assertEqual(differing, [], "the bytes differ")
+        mismatches = [name for name in expected if actual[name] != expected[name]]
+        self.assertEqual(mismatches, [], "the bytes differ")
 
 
-def files_in(folder):
-    return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
+def read_files(directory):
+    return {path.name: path.read_bytes() for path in Path(directory).iterdir()}
 
 
 def wait_until(condition, seconds=60):
-    """Raises TimeoutError if the condition does not come true. The limit is generous."""
+    """Polls until `condition` holds. Raises TimeoutError after `seconds`."""
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
@@ -77,7 +77,7 @@ def wait_until(condition, seconds=60):
 
 
 def examples(page, heading=None):
-    """The Python blocks of a page of the guide, or of one of its sections, as one script."""
+    """Concatenates the Python blocks from a guide page, or one section of it, into a script."""
     text = (ROOT / "docs/src/how-to" / page).read_text()
     if heading:
         text = re.split(r"^##+ ", text.split(f"# {heading}\n")[1], flags=re.M)[0]

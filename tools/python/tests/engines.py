@@ -1,4 +1,7 @@
-"""Dask, Ray, MPI and submitit give the bytes of one process: `tools/python/check.sh --engines`."""
+"""Checks that Dask, Ray, MPI, and submitit match a single-process run byte for byte.
+
+Run with `tools/python/check.sh --engines`.
+"""
 
 import logging
 import os
@@ -12,45 +15,45 @@ from pathlib import Path
 import edgelag
 from common import InFolder, examples, wait_until
 
-# Ray listens only on 127.0.0.1 and sends no statistics.
+# Bind Ray to 127.0.0.1 and disable its telemetry.
 os.environ.update(RAY_USAGE_STATS_ENABLED="0", RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER="0")
 
 
-class Gated:
-    """An executor whose tasks hold back their answers until the file `open` is in a folder.
+class GatedExecutor:
+    """An executor whose tasks withhold their results until `directory/open` exists.
 
-    Each task leaves the id of its worker there.
+    Each task records its worker by creating a file there, named after the worker's PID.
     """
 
-    def __init__(self, executor, folder):
+    def __init__(self, executor, directory):
         self.executor = executor
-        self.folder = Path(folder).resolve()
-        self.folder.mkdir()
+        self.directory = Path(directory).resolve()
+        self.directory.mkdir()
 
     def submit(self, function, *args):
-        folder = self.folder
+        directory = self.directory
 
         def gated(*args):
-            answer = function(*args)
-            (folder / str(os.getpid())).touch()
+            result = function(*args)
+            (directory / str(os.getpid())).touch()
             for _ in range(3000):
-                if (folder / "open").exists():
-                    return answer
+                if (directory / "open").exists():
+                    return result
                 time.sleep(0.2)
 
         return self.executor.submit(gated, *args)
 
     def wait_for_workers(self, count):
-        wait_until(lambda: len(list(self.folder.iterdir())) >= count, seconds=300)
+        wait_until(lambda: len(list(self.directory.iterdir())) >= count, seconds=300)
 
 
 class Engines(InFolder):
     def check(self, objective, executor, kill_3_add_2):
-        """Three workers die while all eight hold a task. The two new ones get tasks, too."""
-        gated = Gated(executor, f"{objective}-workers")
+        """Kills three of eight busy workers, waits for two new ones, and verifies the output."""
+        gated = GatedExecutor(executor, f"{objective}-workers")
         setting = f'--set=maximize="{objective}"'
 
-        # Ray starts nodes only from the main thread.
+        # Run edgelag in the background, because Ray can start nodes only from the main thread.
         with ThreadPoolExecutor() as thread:
             results = thread.submit(
                 edgelag.run, "plan.toml", options=[setting], executor=gated, out=objective
@@ -60,7 +63,7 @@ class Engines(InFolder):
                 kill_3_add_2()
                 gated.wait_for_workers(10)
             finally:
-                (gated.folder / "open").touch()
+                (gated.directory / "open").touch()
             results.result()
 
         self.assert_same_as_program(objective, "run", "plan.toml", setting)
@@ -84,7 +87,7 @@ class Engines(InFolder):
                 os.killpg(worker.pid, signal.SIGKILL)
                 worker.wait()
 
-        def disturb():
+        def churn_workers():
             kill(3)
             start(2)
 
@@ -101,14 +104,14 @@ class Engines(InFolder):
             for objective in ("off", "hit_ratio"):
                 start(8 - len(workers))
                 client.wait_for_workers(8, timeout=600)
-                self.check(objective, client.get_executor(), disturb)
+                self.check(objective, client.get_executor(), churn_workers)
 
     def test_ray_with_8_workers_3_killed_2_added(self):
-        """Ray replaces a killed process at once, so a whole node dies.
+        """Kills a whole node, because Ray immediately replaces a killed process.
 
-        Without Ray's retries, edgelag's are tested.
+        Ray's retries are disabled to exercise edgelag's retry logic.
         """
-        # Ray gives a node 15 s to start, which is too short on an overloaded machine.
+        # Ray's 15 s node startup timeout can expire on an overloaded machine.
         import ray
         from ray.cluster_utils import Cluster
 
@@ -117,24 +120,24 @@ class Engines(InFolder):
                 num_cpus=cpus, object_store_memory=100 << 20, include_dashboard=False
             )
 
-        def disturb():
-            cluster.remove_node(doomed, allow_graceful=False)
-            added.append(add(2))
+        def churn_workers():
+            cluster.remove_node(victim, allow_graceful=False)
+            new_nodes.append(add(2))
 
         cluster = Cluster()
-        added = []
+        new_nodes = []
         self.addCleanup(cluster.shutdown)
         self.addCleanup(ray.shutdown)
 
         add(5)
         ray.init(address=cluster.address)
         for objective in ("off", "hit_ratio"):
-            doomed = add(3)
-            self.check(objective, edgelag.RayExecutor(max_retries=0), disturb)
-            cluster.remove_node(added.pop())
+            victim = add(3)
+            self.check(objective, edgelag.RayExecutor(max_retries=0), churn_workers)
+            cluster.remove_node(new_nodes.pop())
 
     def example(self, heading, *launcher):
-        """Runs the script in a section of the guide, by default with Python alone."""
+        """Runs and verifies a guide section's script. `launcher` defaults to plain Python."""
         plan = Path("plan.toml")
         plan.write_text(plan.read_text().replace("trials = 12", "trials = 2"))
         Path("script.py").write_text(examples("many-machines.md", heading))
@@ -143,16 +146,16 @@ class Engines(InFolder):
         subprocess.run(command, check=True, timeout=900)
         self.assert_same_as_program("results/plan", "run", "plan.toml")
 
-    def test_the_example_of_dask(self):
+    def test_dask_example(self):
         self.example("Dask")
 
-    def test_the_example_of_ray(self):
+    def test_ray_example(self):
         self.example("Ray")
 
-    def test_the_example_of_mpi(self):
+    def test_mpi_example(self):
         mpiexec = Path(sys.executable).with_name("mpiexec")
         self.example("MPI", mpiexec, "-n", "3", sys.executable, "-m", "mpi4py.futures")
 
-    def test_the_example_of_submitit(self):
-        """It uses Slurm if that is installed, and local processes otherwise."""
+    def test_submitit_example(self):
+        """Uses Slurm if it is installed, and local processes otherwise."""
         self.example("Slurm with submitit")

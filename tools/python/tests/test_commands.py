@@ -1,6 +1,6 @@
-"""The commands and their tables.
+"""Tests `edgelag.run` and its result tables.
 
-Expected values come from the program's own files and from the arguments.
+Expected values come from the CLI's own output and the test inputs.
 """
 
 import json
@@ -22,15 +22,15 @@ import polars
 from common import PROGRAM, ROOT, TTL, InFolder, wait_until
 from edgelag._toml import to_toml
 
-ONE = {"sweep": {}, "trials": 2}
-# Without an objective, all cases get all trials.
-ALL = {"maximize": None}
+SINGLE_CASE = {"sweep": {}, "trials": 2}
+# Without an objective, every case runs the full trial count.
+NO_OBJECTIVE = {"maximize": None}
 ENDLESS = {"duration": "10h", "trials": 1000}
 
 
 class Commands(InFolder):
-    def test_the_summary_has_the_estimates_of_the_json_output(self):
-        results = edgelag.run("plan.toml", set=ONE)
+    def test_summary_matches_json_output(self):
+        results = edgelag.run("plan.toml", set=SINGLE_CASE)
         command = [PROGRAM, "run", "plan.toml", "--set=sweep={}", "--trials=2", "--format=json"]
         expected = json.loads(subprocess.run(command, capture_output=True).stdout)
 
@@ -40,15 +40,15 @@ class Commands(InFolder):
                 if value is None:
                     self.assertTrue(math.isnan(row[name]))
                 elif name in ("value", "ci_lo", "ci_hi"):
-                    # CSV has 9 digits.
+                    # CSV values are rounded to 9 significant digits.
                     self.assertTrue(math.isclose(row[name], value, rel_tol=1e-8), (row, name))
                 else:
                     self.assertEqual(row[name], value)
 
-    def test_pandas_and_polars_take_all_tables(self):
-        """With one trial, most intervals are missing; their columns must still be numbers."""
+    def test_pandas_and_polars_accept_all_tables(self):
+        """Interval columns must stay numeric even though a single trial leaves most cells empty."""
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial"):
-            results = edgelag.run("plan.toml", set={**ALL, "trials": 1})
+            results = edgelag.run("plan.toml", set={**NO_OBJECTIVE, "trials": 1})
 
         for name in results.tables:
             table = getattr(results, name)
@@ -57,8 +57,8 @@ class Commands(InFolder):
             self.assertEqual(polars.DataFrame(table).shape, shape)
             self.assertLess(len(repr(table).splitlines()), 13)
 
-        shares = results.summary.where(metric="stale_rate")
-        schema = polars.DataFrame(shares).schema
+        stale_rates = results.summary.where(metric="stale_rate")
+        schema = polars.DataFrame(stale_rates).schema
         expected = {
             "unit": polars.String,
             "n": polars.Int64,
@@ -81,40 +81,45 @@ class Commands(InFolder):
             self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
             self.assertEqual(points["ttl=1min count=2"], (60, 2))
 
-    def test_the_trials_add_up_to_the_summary(self):
-        """All trials are equally long, so the rate of operations is the mean of their rates."""
+    def test_trial_mean_matches_summary(self):
+        """Trials have equal durations, so overall throughput is the mean per-trial throughput."""
         results = edgelag.run("plan.toml", set={"trials": 3}, each_trial=True)
-        rows = {"metric": "throughput", "op": "read", "location": "*"}
-        trials = pandas.DataFrame(results.trials.where(**rows))
-        summary = results.summary.where(**rows)
+        filters = {"metric": "throughput", "op": "read", "location": "*"}
+        trials = pandas.DataFrame(results.trials.where(**filters))
+        summary = results.summary.where(**filters)
         self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
         numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
 
-    def test_a_failing_threshold_is_a_result(self):
-        results = edgelag.run("plan.toml", set={**ONE, **ALL}, require="write.p50 < 1ms")
+    def test_failed_threshold_does_not_raise(self):
+        results = edgelag.run(
+            "plan.toml", set={**SINGLE_CASE, **NO_OBJECTIVE}, require="write.p50 < 1ms"
+        )
         # The scenario's own threshold comes first.
         self.assertEqual((results.exit_code, results.thresholds["status"][1:]), (1, ["fail"]))
         self.assertEqual(results.outcome, "fail")
 
-    def test_the_search_finds_the_ttl_with_the_fewest_stale_reads(self):
+    def test_minimize_selects_best_ttl(self):
         results = edgelag.run("plan.toml", vary={"ttl": ["4s", "100ms"]}, minimize="stale_rate")
         self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
 
-    def test_systems_run_in_the_regions(self):
+    def test_regions_apply_to_all_systems(self):
         results = edgelag.run(
-            "plan.toml", on=["etcd", "zookeeper"], regions=["FRA", "SIN", "SYD"], set=ONE | ALL
+            "plan.toml",
+            on=["etcd", "zookeeper"],
+            regions=["FRA", "SIN", "SYD"],
+            set=SINGLE_CASE | NO_OBJECTIVE,
         )
         for variant in results.manifest["variants"]:
             namespace = tomllib.loads(variant["resolved"])["namespace"]["kv"]
             self.assertEqual(namespace["replicas"], ["FRA", "SIN", "SYD"])
 
-    def test_compare_keeps_names_as_texts(self):
+    def test_numeric_names_stay_strings(self):
         for name in ("2024.toml", "-1.toml"):
             Path(name).write_text(Path("plan.toml").read_text())
-        comparison = edgelag.run("2024.toml", "-1.toml", set=ONE).comparison
+        comparison = edgelag.run("2024.toml", "-1.toml", set=SINGLE_CASE).comparison
         self.assertEqual((set(comparison["a"]), set(comparison["b"])), ({"2024"}, {"-1"}))
 
-    def test_errors_have_the_diagnostics(self):
+    def test_errors_include_diagnostics(self):
         with self.assertRaisesRegex(
             edgelag.InputError, "(?s)^the scenario has no key `trails`.*did you mean `trials`"
         ):
@@ -122,7 +127,7 @@ class Commands(InFolder):
         with self.assertRaisesRegex(edgelag.Error, "plan.toml/results"):
             edgelag.run("plan.toml", out="plan.toml/results")
 
-        results = edgelag.run("plan.toml", set=ONE)
+        results = edgelag.run("plan.toml", set=SINGLE_CASE)
         with self.assertRaisesRegex(AttributeError, "each_trial=True"):
             results.trials
         with self.assertRaisesRegex(KeyError, "stale_rate"):
@@ -130,22 +135,22 @@ class Commands(InFolder):
         with self.assertRaisesRegex(AttributeError, "use summary.where"):
             results.sweep
 
-    def test_warnings_point_to_the_call(self):
+    def test_warnings_point_to_caller(self):
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial") as caught:
             edgelag.run(ROOT / "scenarios/quickstart.toml", set={"trials": 1})
         self.assertEqual(caught.filename, __file__)
 
-    def test_results_outlive_their_folder(self):
-        first = edgelag.run("plan.toml", set=ONE, out="results")
+    def test_results_survive_directory_overwrite(self):
+        first = edgelag.run("plan.toml", set=SINGLE_CASE, out="results")
         files = edgelag.load("results").files
-        second = edgelag.run("plan.toml", set={**ONE, "seed": 4}, out="results")
+        second = edgelag.run("plan.toml", set={**SINGLE_CASE, "seed": 4}, out="results")
         self.assertEqual(pickle.loads(pickle.dumps(first)).files, files)
         self.assertNotEqual(first.summary["value"], second.summary["value"])
 
-    def test_an_interrupt_stops_the_program(self):
-        """The run would take hours.
+    def test_interrupt_stops_child(self):
+        """Interrupts a run that would otherwise take hours.
 
-        Its lock on the folder ends with it, so the next run can use the folder.
+        A second run then reuses the directory, proving that the first released its lock.
         """
 
         def interrupt():
@@ -162,19 +167,18 @@ class Commands(InFolder):
             edgelag.run("plan.toml", set=ENDLESS, out="results", threads=1)
         self.assertIn("summary", edgelag.run("plan.toml", out="results").tables)
 
-    def test_the_program_ends_with_python(self):
-        """The run would take hours. No code of Python runs after these signals."""
+    def test_child_exits_with_parent(self):
+        """An hours-long run must stop even if Python dies without running any cleanup code."""
         script = f"import edgelag; edgelag.run('plan.toml', set={ENDLESS}, out='results')"
         lock = Path("results/.edgelag.lock")
 
-        for number in (signal.SIGTERM, signal.SIGKILL):
+        for signum in (signal.SIGTERM, signal.SIGKILL):
             with subprocess.Popen([sys.executable, "-c", script]) as python:
                 wait_until(lock.exists)
-                python.send_signal(number)
+                python.send_signal(signum)
                 wait_until(lambda: not lock.exists())
 
-    def test_values_are_toml(self):
-        """Python's own parser reads them back."""
+    def test_toml_serialization(self):
         for value in [
             'a"\\\n\x7f\x00é😀',
             True,

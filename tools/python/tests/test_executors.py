@@ -1,4 +1,4 @@
-"""Executors that misbehave. The expected bytes are those of one process."""
+"""Injects executor faults and checks that the output still matches a single-process run."""
 
 import shutil
 import subprocess
@@ -8,8 +8,8 @@ from pathlib import Path
 import edgelag
 from common import PROGRAM, ROOT, InFolder
 
-ALL = "--set=maximize=off"
-# edgelag chooses the number of trials. The short TTLs come close to the limit, and so need more.
+NO_OBJECTIVE = "--set=maximize=off"
+# Use adaptive trial counts. The short TTLs land near the threshold, so they need more trials.
 ROUNDS = ["--set=trials=off", "--effort=0.01", "--require=stale_rate < 6%"]
 PLACEMENT = """
 minimize = "read.mean"
@@ -23,21 +23,21 @@ replication = "multi-primary"
 """
 
 
-class Unreliable:
-    """Runs each task at once, and passes its number and its result through `change`.
+class FaultyExecutor:
+    """A synchronous executor that passes each result through `transform(task_number, result)`.
 
-    If that returns None, the task never answers.
+    If `transform` returns None, the future never completes.
     """
 
-    def __init__(self, change=lambda number, result: result):
-        self.change = change
+    def __init__(self, transform=lambda number, result: result):
+        self.transform = transform
         self.trials = []
 
     def submit(self, function, *args):
         future = Future()
         self.trials.append(args[1])
         try:
-            result = self.change(len(self.trials), function(*args))
+            result = self.transform(len(self.trials), function(*args))
             if result is not None:
                 future.set_result(result)
         except ConnectionError as error:
@@ -45,8 +45,8 @@ class Unreliable:
         return future
 
 
-def misbehave(number, result):
-    """The first six tasks die, are killed, repeat, damage their output, hang, and say nothing."""
+def inject_fault(number, result):
+    """Injects faults into tasks 1 to 6: crash, kill, duplicate, bit flip, hang, and no output."""
     code, output, message = result
     middle = len(output) // 2
     match number:
@@ -57,9 +57,9 @@ def misbehave(number, result):
         case 3:
             return code, output + output, message
         case 4:
-            damaged = bytearray(output)
-            damaged[middle] ^= 1
-            return code, bytes(damaged), message
+            corrupted = bytearray(output)
+            corrupted[middle] ^= 1
+            return code, bytes(corrupted), message
         case 5:
             return None
         case 6:
@@ -72,9 +72,9 @@ def die(*_):
 
 
 class Executors(InFolder):
-    def test_workers_die_repeat_damage_and_hang(self):
+    def test_tolerates_worker_faults(self):
         for objective in ("off", "hit_ratio"):
-            executor = Unreliable(misbehave)
+            executor = FaultyExecutor(inject_fault)
             setting = f'--set=maximize="{objective}"'
             edgelag.run(
                 "plan.toml",
@@ -87,33 +87,35 @@ class Executors(InFolder):
             self.assertGreater(len(executor.trials), 6)
             self.assert_same_as_program(objective, "run", "plan.toml", setting)
 
-    def test_systems_run_on_an_executor(self):
+    def test_runs_multiple_systems(self):
         options = ["--on=cdn-purge,dns", "--set=sweep={}", "--vary=edge.ttl=1s,2s", "--trials=2"]
-        edgelag.run("plan.toml", options=options, executor=Unreliable(), tasks=2, out="results")
+        edgelag.run("plan.toml", options=options, executor=FaultyExecutor(), tasks=2, out="results")
         self.assert_same_as_program("results", "run", "plan.toml", *options)
 
-    def test_a_search_runs_on_an_executor(self):
+    def test_runs_search(self):
         options = ["--set=sweep={}", "--maximize=ttl", "--trials=4"]
-        results = edgelag.run("plan.toml", options=options, executor=Unreliable(), out="results")
+        results = edgelag.run(
+            "plan.toml", options=options, executor=FaultyExecutor(), out="results"
+        )
         self.assertEqual(results.chosen, [f"ttl={results.solved[0]['text']}"])
         self.assert_same_as_program("results", "run", "plan.toml", *options)
 
-    def test_a_placement_search_runs_on_an_executor_and_resumes(self):
+    def test_resumes_placement_search(self):
         Path("place.toml").write_text(PLACEMENT)
-        first = Unreliable(lambda number, result: result if number <= 3 else die())
+        first = FaultyExecutor(lambda number, result: result if number <= 3 else die())
         with self.assertRaisesRegex(edgelag.Error, "the worker has died"):
             edgelag.run("place.toml", executor=first, tasks=1, out="results")
 
-        again = Unreliable()
-        results = edgelag.run("place.toml", executor=again, tasks=1, out="results")
+        retry = FaultyExecutor()
+        results = edgelag.run("place.toml", executor=retry, tasks=1, out="results")
         self.assert_same_as_program("results", "run", "place.toml")
 
         # The search screens 400 placements, and no trial runs twice.
         finalists = sum(case["trials"] for case in results.manifest["cases"])
-        self.assertEqual(sum(map(len, first.trials[:3] + again.trials)), 400 + finalists)
+        self.assertEqual(sum(map(len, first.trials[:3] + retry.trials)), 400 + finalists)
 
-    def test_an_executor_runs_only_the_trials_of_the_rounds(self):
-        executor = Unreliable()
+    def test_runs_no_extra_trials(self):
+        executor = FaultyExecutor()
         results = edgelag.run("plan.toml", options=ROUNDS, executor=executor, tasks=1)
         self.assertGreater(len(executor.trials), 1)
 
@@ -121,7 +123,7 @@ class Executors(InFolder):
         self.assertEqual(sum(map(len, executor.trials)), sum(trials))
         self.assertLess(min(trials), max(trials))
 
-    def test_rounds_run_on_processes(self):
+    def test_runs_rounds_on_process_pool(self):
         with ProcessPoolExecutor(2) as executor:
             results = edgelag.run(
                 "plan.toml", options=ROUNDS, executor=executor, tasks=2, out="results"
@@ -129,59 +131,61 @@ class Executors(InFolder):
         self.assertGreater(max(results.summary["trials"]), 10)
         self.assert_same_as_program("results", "run", "plan.toml", *ROUNDS)
 
-    def test_attempts_are_bounded_and_the_call_resumes(self):
-        executor = Unreliable(lambda number, result: result if number == 1 else die())
+    def test_limits_retries_and_resumes(self):
+        executor = FaultyExecutor(lambda number, result: result if number == 1 else die())
         with self.assertRaisesRegex(edgelag.Error, "failed 5 times.*the worker has died"):
-            edgelag.run("plan.toml", options=[ALL], executor=executor, tasks=2, out="results")
+            edgelag.run(
+                "plan.toml", options=[NO_OBJECTIVE], executor=executor, tasks=2, out="results"
+            )
         self.assertEqual(len(executor.trials), 1 + 5)
 
-        again = Unreliable()
-        edgelag.run("plan.toml", options=[ALL], executor=again, tasks=1, out="results")
-        self.assertEqual(again.trials, [executor.trials[1]])
-        self.assert_same_as_program("results", "run", "plan.toml", ALL)
+        retry = FaultyExecutor()
+        edgelag.run("plan.toml", options=[NO_OBJECTIVE], executor=retry, tasks=1, out="results")
+        self.assertEqual(retry.trials, [executor.trials[1]])
+        self.assert_same_as_program("results", "run", "plan.toml", NO_OBJECTIVE)
 
-    def test_useless_answers_end_the_run(self):
+    def test_fails_on_invalid_or_missing_responses(self):
         for result, message in [
             ((0, b"noise", ""), "none of the requested trials"),
             (None, "no worker has answered"),
         ]:
             with self.assertRaisesRegex(edgelag.Error, message):
                 edgelag.run(
-                    "plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01
+                    "plan.toml", executor=FaultyExecutor(lambda *_: result), tasks=1, timeout=0.01
                 )
 
-    def test_a_task_contains_its_files_and_is_checked(self):
+    def test_tasks_are_self_contained_and_validated(self):
         for name in ("trace-replay.toml", "trace-replay.csv"):
             shutil.copy(ROOT / "scenarios" / name, name)
         Path("elsewhere").mkdir()
 
         def worker(task):
-            ran = subprocess.run(
+            process = subprocess.run(
                 [PROGRAM, "worker"], input=task, cwd="elsewhere", capture_output=True
             )
-            return ran.returncode, ran.stdout, ran.stderr.decode()
+            return process.returncode, process.stdout, process.stderr.decode()
 
-        class Elsewhere:
+        class IsolatedExecutor:
             def submit(self, _, plan, trials, *rest):
                 self.plan = plan
                 future = Future()
                 future.set_result(worker(" ".join(trials).encode() + b"\n" + plan))
                 return future
 
-        executor = Elsewhere()
+        executor = IsolatedExecutor()
         edgelag.run(
             "trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results"
         )
         self.assert_same_as_program("results", "run", "trace-replay.toml", "--set=trials=1")
 
         plan = executor.plan
-        other = plan.replace(b"trials=1", b"trials=2")
+        tampered_plan = plan.replace(b"trials=1", b"trials=2")
         for task in (
             b"",
             b"0:0\n",
             b"9:0\n" + plan,
             b"0:1\n" + plan,
             b"0:0\n" + plan[:-5],
-            b"0:0\n" + other,
+            b"0:0\n" + tampered_plan,
         ):
             self.assertEqual(worker(task)[:2], (2, b""), task[:8])

@@ -1,4 +1,4 @@
-"""Nothing in somebody else's results folder runs in a notebook or commands a terminal."""
+"""Checks that untrusted results can't inject notebook scripts or terminal escape sequences."""
 
 import base64
 import json
@@ -13,19 +13,19 @@ TEXT = '"><script>alert(1)<\x1b[2J\x9b\u202e'
 HARMLESS_TAGS = {"p", "small", "table", "thead", "tbody", "tr", "th", "td", "img"}
 
 
-class Elements(HTMLParser):
-    """The tags of a text, each with its attributes."""
+class TagCollector(HTMLParser):
+    """An HTML parser that collects start tags and their attributes."""
 
     def __init__(self, text):
         super().__init__()
-        self.found = []
+        self.tags = []
         self.feed(text)
 
     def handle_starttag(self, tag, attributes):
-        self.found.append((tag, dict(attributes)))
+        self.tags.append((tag, dict(attributes)))
 
 
-class ForeignFolder(InFolder):
+class UntrustedResults(InFolder):
     def setUp(self):
         super().setUp()
         files = {
@@ -45,24 +45,24 @@ class ForeignFolder(InFolder):
             Path(name).write_text(content, encoding="utf-8")
 
         self.results = edgelag.load(".")
-        self.shown = [self.results, self.results.summary, self.results.pictures[TEXT]]
+        self.views = [self.results, self.results.summary, self.results.pictures[TEXT]]
 
-    def test_notebooks_get_only_text_tables_and_images(self):
-        for shown in self.shown:
+    def test_html_contains_only_safe_tags(self):
+        for view in self.views:
             self.assertEqual(
-                [name for name in dir(shown) if name.startswith("_repr_")], ["_repr_html_"]
+                [name for name in dir(view) if name.startswith("_repr_")], ["_repr_html_"]
             )
-            for tag, attributes in Elements(shown._repr_html_()).found:
+            for tag, attributes in TagCollector(view._repr_html_()).tags:
                 self.assertIn(tag, HARMLESS_TAGS)
                 self.assertLessEqual(set(attributes), {"alt", "src"})
 
-    def test_a_picture_is_an_image_of_its_file(self):
-        [(tag, attributes)] = Elements(self.results.pictures[TEXT]._repr_html_()).found
+    def test_svg_renders_as_img(self):
+        [(tag, attributes)] = TagCollector(self.results.pictures[TEXT]._repr_html_()).tags
         source = "data:image/svg+xml;base64," + base64.b64encode(SVG.encode()).decode()
         self.assertEqual((tag, attributes["src"]), ("img", source))
 
-    def test_terminals_get_no_control_characters(self):
-        with self.assertRaises(AttributeError) as missing:
+    def test_escapes_control_characters(self):
+        with self.assertRaises(AttributeError) as caught:
             self.results.latency
-        for text in [*map(repr, self.shown), self.results.headline, str(missing.exception)]:
+        for text in [*map(repr, self.views), self.results.headline, str(caught.exception)]:
             self.assertTrue(text.replace("\n", "").isprintable(), ascii(text))

@@ -1,4 +1,4 @@
-"""The examples and the notebook of the guide run."""
+"""Runs the guide's Python examples and notebook."""
 
 import os
 import subprocess
@@ -16,27 +16,27 @@ class Guide(InFolder):
         Path("script.py").write_text(text)
         subprocess.run([sys.executable, "script.py"], check=True, stdout=subprocess.DEVNULL)
 
-    def test_the_page_about_python(self):
+    def test_python_examples(self):
         os.symlink(ROOT / "scenarios", "scenarios")
         self.run_script(examples("python.md"))
 
-    def test_the_pool_of_processes(self):
+    def test_process_pool_matches_cli(self):
         self.run_script(examples("many-machines.md", "Local processes"))
         self.assert_same_as_program("results/plan", "run", "plan.toml")
 
-    def test_the_notebook_shows_progress_tables_and_pictures(self):
+    def test_notebook_shows_progress_tables_and_charts(self):
         notebook = nbformat.read(ROOT / "docs/src/how-to/study.ipynb", as_version=4)
-        shown = []
+        outputs = []
 
         class Client(nbclient.NotebookClient):
             def process_message(self, message, *rest):
-                shown.extend(message["content"].get("data", {}).items())
+                outputs.extend(message["content"].get("data", {}).items())
                 return super().process_message(message, *rest)
 
         Path("guide/src/how-to").mkdir(parents=True)
         os.symlink(ROOT / "scenarios", "scenarios")
-        # The kernel is `python` on PATH. Each step of progress is reported, however fast the
-        # machine is.
+        # Jupyter starts its kernel with the `python` on PATH. Disable progress throttling so that
+        # even a fast machine reports every update.
         path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         with mock.patch.dict(os.environ, PATH=path, EDGELAG_PROGRESS_MS="0"):
             Client(notebook, timeout=600, startup_timeout=600).execute(cwd="guide/src/how-to")
@@ -47,5 +47,5 @@ class Guide(InFolder):
             ("text/html", '<img alt="latency"'),
             ("image/png", ""),
         ]:
-            contents = [content for shown_kind, content in shown if shown_kind == kind]
+            contents = [content for output_kind, content in outputs if output_kind == kind]
             self.assertTrue(any(part in content for content in contents), (kind, part))

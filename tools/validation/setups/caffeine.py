@@ -1,4 +1,4 @@
-"""Java applications that keep the pages of an origin in their own memory, with Caffeine."""
+"""Java applications that cache origin pages in process with Caffeine."""
 
 import pathlib
 
@@ -9,10 +9,10 @@ from testbed.units import seconds
 APPLICATION = pathlib.Path(__file__).with_name("Application.java")
 LIBRARY = pathlib.Path("/usr/share/java/caffeine.jar")
 OPTIONS = [
-    # Few threads in the background, which would compete with the testbed.
+    # Minimize GC and JIT threads, which compete with the testbed for CPU.
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1",
-    # Answers leave at once, and connections stay open.
+    # Disable Nagle's algorithm and keep connections alive.
     "-Dsun.net.httpserver.nodelay=true",
     "-Dsun.net.httpserver.idleInterval=3600",
     "-Dhttp.maxConnections=100",
@@ -33,9 +33,9 @@ class Caffeine(EdgeCaches):
         return port
 
     def rules(self, tier):
-        """The settings of Caffeine for the rules of a tier."""
-        # A load locks a bin of the hash table. With room for all keys, no key waits for the load of
-        # another one.
+        """Yields the CaffeineSpec options that implement `tier`."""
+        # Loading a key locks its hash bin. Presize the table so that loads for different keys don't
+        # block each other.
         yield f"initialCapacity={self.scenario['namespace']['pages']['keys']['count']}"
 
         if "ttl" in tier:
@@ -47,12 +47,12 @@ class Caffeine(EdgeCaches):
             yield f"refreshAfterWrite={age}s"
 
     def services(self):
-        """Only the origin: in edgelag, a hit in a local cache takes no time."""
+        """Calibrates only the origin, because edgelag models local cache hits as instantaneous."""
         return {"site.origin.service.read": lambda: self.origin.get("/0")}
 
 
 def whole_seconds(text):
-    """A time for CaffeineSpec, which has no unit below the second."""
+    """Parses a duration, rejecting fractional seconds because CaffeineSpec can't express them."""
     time = seconds(text)
     if time != int(time):
         raise ValueError(f"Caffeine needs whole seconds, not {text}")

@@ -1,6 +1,6 @@
-"""Three members of an etcd cluster, connected by relays.
+"""A three-member etcd cluster whose peer traffic goes through relays.
 
-Clients use the member at their location, which asks the leader if necessary.
+Clients connect to their local member, which contacts the leader as needed.
 """
 
 import asyncio
@@ -23,15 +23,15 @@ class EtcdCluster(Setup):
         }
         cluster = ",".join(f"{at}={peer}" for at, peer in peers.items())
         self.members = {at: self.start_etcd(at, ports[at], peers[at], cluster) for at in ports}
-        await self.lead()
+        await self.establish_leader()
 
         self.commits = {}
         self.watches = [
-            asyncio.create_task(self.note_commits(member)) for member in self.members.values()
+            asyncio.create_task(self.record_commits(member)) for member in self.members.values()
         ]
 
     def start_etcd(self, at, port, peer, cluster):
-        """Starts a member. Its elections have a pre-vote, as those of edgelag."""
+        """Starts a member with Raft pre-vote enabled, to match edgelag's election model."""
         client_port = self.processes.free_port()
         address = f"http://127.0.0.1:{client_port}"
         self.processes.start(
@@ -50,36 +50,36 @@ class EtcdCluster(Setup):
         )
         return Etcd(client_port)
 
-    async def lead(self):
-        """Waits until the cluster is ready, and makes the leader of the scenario lead."""
+    async def establish_leader(self):
+        """Waits for the cluster to come up, then transfers leadership to the scenario's leader."""
         ids = {}
         for at in self.members:
             status = await self.status(at)
             ids[at] = status["header"]["member_id"]
         members_by_id = {ids[at]: member for at, member in self.members.items()}
 
-        wanted = ids[self.leader]
+        target_id = ids[self.leader]
         while True:
             status = await self.status(self.leader)
-            if status.get("leader") == wanted:
+            if status.get("leader") == target_id:
                 return
 
-            if leading := members_by_id.get(status.get("leader")):
-                await leading.call("maintenance/transfer-leadership", targetID=wanted)
+            if current_leader := members_by_id.get(status.get("leader")):
+                await current_leader.call("maintenance/transfer-leadership", targetID=target_id)
             await asyncio.sleep(0.1)
 
     async def status(self, at):
-        """The status of a member, as soon as it answers."""
+        """Returns a member's status, retrying until the member responds."""
         while True:
             try:
                 return await self.members[at].call("maintenance/status")
             except (OSError, EtcdError):
                 await asyncio.sleep(0.1)
 
-    async def note_commits(self, member):
-        """Notes when the first member applies a write.
+    async def record_commits(self, member):
+        """Watches `member` and timestamps each revision that hasn't been seen yet.
 
-        This is the leader, as soon as the write has committed.
+        The leader applies a write first, right at commit, so the earliest event is the commit time.
         """
         while True:
             with contextlib.suppress(OSError, EOFError):
@@ -88,18 +88,18 @@ class EtcdCluster(Setup):
             await asyncio.sleep(0.1)
 
     async def read(self, at, key):
-        answer = await self.members[at].call(
+        response = await self.members[at].call(
             "kv/range", key=text(key), serializable=self.is_serializable
         )
-        return int(answer["kvs"][0]["mod_revision"]) if "kvs" in answer else 0
+        return int(response["kvs"][0]["mod_revision"]) if "kvs" in response else 0
 
     async def write(self, at, key):
-        answer = await self.members[at].call("kv/put", key=text(key), value=text("value"))
-        revision = int(answer["header"]["revision"])
+        response = await self.members[at].call("kv/put", key=text(key), value=text("value"))
+        revision = int(response["header"]["revision"])
         return revision, self.commits.setdefault(revision, self.now())
 
     def services(self):
-        """The time of an idle write includes the work of the followers."""
+        """Returns the calibration requests. The write time includes follower processing."""
         return {
             "site.followers.service.read": lambda: self.read("b", 0),
             "site.leader.service.read": lambda: self.read("a", 0),

@@ -1,7 +1,7 @@
-"""A Garage node at each location, all behind relays. Each node coordinates its clients' requests.
+"""A Garage cluster with one node per location, behind relays. The client's local node coordinates.
 
-Garage orders the writes of an object by timestamps that S3 doesn't reveal, so here the clients
-number the versions. Both orders agree as long as all writers are at one location.
+Garage orders an object's writes by internal timestamps that the S3 API doesn't expose, so the
+clients assign version numbers instead. The two orders match if all writers share a location.
 """
 
 import asyncio
@@ -13,8 +13,8 @@ from testbed import s3
 from testbed.setup import Setup
 
 BUCKET = "store"
-SECONDS_TO_SETTLE = 60
-# Garage's `consistency_mode` for each R and W, with three replicas.
+SETTLE_TIMEOUT_SECONDS = 60
+# Maps (R, W) quorum sizes to Garage's `consistency_mode`, assuming three replicas.
 MODES = {(1, 1): "dangerous", (1, 2): "degraded", (2, 2): "consistent"}
 
 CONFIGURATION = """\
@@ -40,7 +40,7 @@ class Garage(Setup):
         self.form_cluster()
         self.create_bucket()
 
-        async with asyncio.timeout(SECONDS_TO_SETTLE):
+        async with asyncio.timeout(SETTLE_TIMEOUT_SECONDS):
             for node in self.nodes.values():
                 while (await node.request("PUT", f"/{BUCKET}/idle", b"0")).status != 200:
                     await asyncio.sleep(0.2)

@@ -1,4 +1,4 @@
-"""A MariaDB primary, and replicas that follow its binary log through relays."""
+"""MariaDB binlog replication, with a relay between the primary and each replica."""
 
 import asyncio
 
@@ -15,8 +15,8 @@ class MariaDbReplicas(Setup):
         mode = store["replication"]["primary-backup"].get("mode", "asynchronous")
         options = [] if mode == "asynchronous" else SEMI_SYNCHRONOUS
         self.servers = {
-            at: self.start_mariadb(at, number, *options)
-            for number, at in enumerate(store["replicas"], 1)
+            at: self.start_mariadb(at, server_id, *options)
+            for server_id, at in enumerate(store["replicas"], 1)
         }
 
         primary, *replicas = store["replicas"]
@@ -33,7 +33,7 @@ class MariaDbReplicas(Setup):
             await self.wait_for_rows(replica)
 
     async def follow(self, primary, replica):
-        """Lets a replica read the log of the primary through a relay."""
+        """Starts replication from `primary` to `replica` through a relay."""
         stream = self.processes.relay(
             primary, replica, self.primary.port, sends="write_ack", receives="write_request"
         )
@@ -41,7 +41,7 @@ class MariaDbReplicas(Setup):
         await self.servers[replica].execute(f"CHANGE MASTER TO {source}")
         await self.servers[replica].execute("START SLAVE")
 
-    def start_mariadb(self, at, number, *options):
+    def start_mariadb(self, at, server_id, *options):
         folder = self.processes.subfolder(at, "mysql")
         port = self.processes.free_port()
         self.processes.run(
@@ -59,7 +59,7 @@ class MariaDbReplicas(Setup):
             f"--datadir={folder}",
             f"--socket={folder}/socket",
             f"--port={port}",
-            f"--server-id={number}",
+            f"--server-id={server_id}",
             "--log-bin=log",
             "--binlog-format=row",
             *options,

@@ -1,6 +1,6 @@
-"""memcached beside a database.
+"""The cache-aside pattern, with memcached as the cache and Redis as the database.
 
-Applications read through it, and delete what they write. Redis is the database.
+Applications fill the cache on a miss and invalidate the key on a write.
 """
 
 import asyncio
@@ -11,7 +11,7 @@ from testbed.memcached import Memcached
 from testbed.setup import Setup
 from testbed.units import names
 
-# With a lease, the first miss creates an empty entry for this many seconds.
+# TTL of the placeholder entry that the first miss creates when leases are enabled.
 LEASE_SECONDS = 30
 
 
@@ -23,7 +23,7 @@ class CacheAside(Setup):
 
         locations = names(self.scenario["client"]["readers"]["at"])
         self.caches = {at: self.start_memcached(at) for at in locations}
-        # The running requests to the database, by location and key.
+        # In-flight database fetches, keyed by (location, key).
         self.fetches = {}
 
     def start_memcached(self, at):
@@ -33,23 +33,20 @@ class CacheAside(Setup):
         return Memcached(port)
 
     async def read(self, at, key):
-        """Reads a key from the cache.
-
-        Reads at one location that miss it share a request to the database.
-        """
+        """Reads a key from the cache, coalescing a location's concurrent misses into one fetch."""
         token = None
         if (at, key) not in self.fetches:
             token, value = await self.look_up(at, key)
             if value:
                 return int(value)
 
-        # Another read may have started a fetch in the meantime.
+        # Check again: another read may have started a fetch during the lookup.
         if (at, key) not in self.fetches:
             self.fetches[at, key] = asyncio.create_task(self.fetch(at, key, token))
         return await self.fetches[at, key]
 
     async def look_up(self, at, key):
-        """A token that allows to store the value, if there are leases, and the cached value."""
+        """Returns `(lease token, cached value)`. The token is `None` if leases are disabled."""
         lease = f" c N{LEASE_SECONDS}" if self.purge.get("lease") else ""
         flags, value = await self.caches[at].command(f"mg {key} v{lease}")
 
@@ -59,9 +56,9 @@ class CacheAside(Setup):
         return None, value
 
     async def fetch(self, at, key, token):
-        """Reads a key from the database and stores it in the cache.
+        """Fills the cache from the database and returns the key's version.
 
-        The cache rejects a token if the entry was deleted in the meantime.
+        With a lease token, the fill is a compare-and-swap that fails if the key was invalidated.
         """
         async with self.exchange(at, "database"):
             version = await self.read_database(key)

@@ -1,7 +1,7 @@
-"""A replica set of MongoDB, connected by relays.
+"""A MongoDB replica set whose members communicate through relays.
 
-Writes wait for a majority, and clients read from the member at their location: with the read
-concern "local" if the scenario has `uncommitted_reads`, otherwise with "majority".
+Writes use write concern "majority". Reads go to the client's local member with read concern
+"majority", or "local" if the scenario sets `uncommitted_reads`.
 """
 
 import asyncio
@@ -45,7 +45,7 @@ class ReplicaSet(Setup):
         return Mongo(port)
 
     def configuration(self):
-        """Only the leader of the scenario can become the primary, and all others copy from it."""
+        """Builds a replica set config that pins the primary and disables chained replication."""
         members = []
         for number, (at, member) in enumerate(self.members.items()):
             port = self.processes.relay("anybody", at, member.port)
@@ -58,15 +58,15 @@ class ReplicaSet(Setup):
         return "primary" in state and (state["isWritablePrimary"] or state["secondary"])
 
     async def read(self, at, key):
-        answer = await self.members[at].command(
+        response = await self.members[at].command(
             DATABASE,
             find="items",
             filter={"_id": key},
             readConcern={"level": self.read_concern},
             **{"$readPreference": {"mode": "nearest"}},
         )
-        found = answer["cursor"]["firstBatch"]
-        return found[0]["version"] if found else 0
+        documents = response["cursor"]["firstBatch"]
+        return documents[0]["version"] if documents else 0
 
     async def write(self, at, key):
         async with self.exchange(at, self.primary):
@@ -75,7 +75,7 @@ class ReplicaSet(Setup):
         return version, committed
 
     async def increment(self, key, acknowledgments):
-        answer = await self.members[self.primary].command(
+        response = await self.members[self.primary].command(
             DATABASE,
             findAndModify="items",
             query={"_id": key},
@@ -84,10 +84,10 @@ class ReplicaSet(Setup):
             new=True,
             writeConcern={"w": acknowledgments},
         )
-        return answer["value"]["version"]
+        return response["value"]["version"]
 
     def services(self):
-        """The time of an idle write includes the work of the secondaries."""
+        """Returns the calibration requests. The write time includes replication to secondaries."""
         return {
             "site.secondaries.service.read": lambda: self.read("b", 0),
             "site.primary.service.write": lambda: self.increment(0, "majority"),

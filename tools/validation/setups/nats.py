@@ -1,6 +1,6 @@
-"""A key-value bucket of NATS JetStream on three servers, connected by relays.
+"""A NATS JetStream key-value bucket, replicated across three servers through relays.
 
-Clients use the server at their location.
+Clients connect to their local server.
 """
 
 import asyncio
@@ -69,31 +69,31 @@ class NatsBucket(Setup):
         return Nats(port)
 
     async def api(self, method, **request):
-        """Calls a method of JetStream, again and again until the cluster can answer."""
+        """Calls a JetStream API method, retrying until it succeeds."""
         [server, *_] = self.servers.values()
         body = json.dumps(request).encode() if request else b""
 
         while True:
             with contextlib.suppress(TimeoutError):
-                _, answer = await asyncio.wait_for(server.request(f"$JS.API.{method}", body), 1)
-                # Without a responder, the answer is empty.
-                if answer:
-                    decoded = json.loads(answer)
+                _, response = await asyncio.wait_for(server.request(f"$JS.API.{method}", body), 1)
+                # An empty response means "no responders".
+                if response:
+                    decoded = json.loads(response)
                     if "error" not in decoded:
                         return decoded
             await asyncio.sleep(0.1)
 
     async def read(self, at, key):
-        question = json.dumps({"last_by_subj": f"$KV.store.{key}"}).encode()
-        _, answer = await self.servers[at].request("$JS.API.STREAM.MSG.GET.KV_store", question)
-        return json.loads(answer).get("message", {"seq": 0})["seq"]
+        query = json.dumps({"last_by_subj": f"$KV.store.{key}"}).encode()
+        _, response = await self.servers[at].request("$JS.API.STREAM.MSG.GET.KV_store", query)
+        return json.loads(response).get("message", {"seq": 0})["seq"]
 
     async def write(self, at, key):
-        _, answer = await self.servers[at].request(f"$KV.store.{key}", b"value")
-        return json.loads(answer)["seq"], self.now()
+        _, response = await self.servers[at].request(f"$KV.store.{key}", b"value")
+        return json.loads(response)["seq"], self.now()
 
     def services(self):
-        """The time of an idle write includes the work of the followers."""
+        """Returns the calibration requests. The write time includes follower processing."""
         return {
             "site.leader.service.read": lambda: self.read("a", 0),
             "site.leader.service.write": lambda: self.write("a", 0),

@@ -51,28 +51,28 @@ class Nginx(EdgeCaches):
         return port
 
     async def remove(self, at, key):
-        """Purges by deleting the file of the entry.
+        """Purges an entry by deleting its cache file.
 
-        Debian's module for purges (2.3-4) crashes nginx 1.22.
+        This works around Debian's cache purge module (2.3-4), which crashes nginx 1.22.
         """
         name = hashlib.md5(f"/{key}".encode()).hexdigest()
         (self.processes.folder / at / "cache" / name).unlink(missing_ok=True)
 
     def locations(self, tier):
-        """A block for the pages with the rules of a tier, and one for each other namespace."""
+        """Yields a `location` block per namespace. `tier` applies only to `pages`."""
         for name, namespace in self.scenario["namespace"].items():
             if name == "pages":
-                path, own = "/", tier
+                path, namespace_tier = "/", tier
             else:
-                path, own = f"/{name}/", namespace.get("cache", {}).get("edge")
-            rules = " ".join(self.rules(own)) if own else ""
+                path, namespace_tier = f"/{name}/", namespace.get("cache", {}).get("edge")
+            rules = " ".join(self.rules(namespace_tier)) if namespace_tier else ""
             yield f"location {path} {{ proxy_pass http://source; {rules} }}"
 
     def rules(self, tier):
-        """The directives for the rules of a tier.
+        """Yields the nginx directives that implement `tier`.
 
-        nginx adds up to a second to each TTL, so the scenarios have the mean lifetimes of entries,
-        and nginx their whole seconds.
+        nginx keeps entries up to a second past their TTL. Scenarios specify the mean effective
+        lifetime, so rounding down recovers the TTL to configure.
         """
         ttl = int(seconds(tier["ttl"]))
         negative_ttl = int(seconds(tier.get("negative_ttl", tier["ttl"])))

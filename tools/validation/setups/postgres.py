@@ -1,8 +1,8 @@
-"""A PostgreSQL primary, and replicas that follow it through relays (streaming replication).
+"""PostgreSQL streaming replication, with a relay between the primary and each replica.
 
-The scenario's `mode` sets for how many replicas a write waits. The scenario's name can end with the
-level of `synchronous_commit`, such as `remote-apply`; by default it is `on`. `-delayed` may follow
-it, if the scenario has a `replay_lag`.
+The scenario's `mode` controls how many replicas must acknowledge a write. A scenario name suffix
+such as `remote-apply` selects the `synchronous_commit` level, which defaults to `on`. Scenarios
+with a `replay_lag` may also append `-delayed`.
 """
 
 import asyncio
@@ -13,8 +13,8 @@ from testbed.postgres import Postgres, PostgresError
 from testbed.setup import Setup
 from testbed.units import seconds
 
-# Debian has a folder for each version. Take the newest.
-PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
+# Debian installs each major version in its own directory. Use the newest.
+BIN_DIR = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"), default="postgresql")
 SETTINGS = {"listen_addresses": "127.0.0.1", "unix_socket_directories": "", "autovacuum": "off"}
 SYNCHRONOUS = {
     "asynchronous": "",
@@ -30,7 +30,7 @@ class PostgresReplicas(Setup):
         primary, *replicas = store["replicas"]
 
         self.primary = await self.start_primary(primary, len(replicas))
-        # Writes through this client wait for no replica.
+        # This client commits without waiting for replicas.
         self.local = Postgres(self.primary.port, synchronous_commit="local")
         await self.create_table(store["keys"]["count"])
 
@@ -45,7 +45,7 @@ class PostgresReplicas(Setup):
     async def start_primary(self, at, replicas):
         folder = self.processes.subfolder(at, "postgres")
         self.processes.run(
-            f"{PROGRAMS}/initdb",
+            f"{BIN_DIR}/initdb",
             f"--pgdata={folder}",
             "--username=postgres",
             "--auth=trust",
@@ -55,7 +55,7 @@ class PostgresReplicas(Setup):
         return await self.start_postgres(at, folder, self.commit_settings(replicas))
 
     def commit_settings(self, replicas):
-        """The settings that say what a write waits for."""
+        """Returns the primary's synchronous replication settings, given the replica count."""
         mode = self.options.get("mode", "asynchronous")
         needed = None
         if isinstance(mode, dict):
@@ -73,13 +73,13 @@ class PostgresReplicas(Setup):
         await self.local.query("ALTER TABLE item ADD PRIMARY KEY (key)")
 
     async def start_replica(self, primary, replica):
-        """Copies the primary, and lets the copy follow it."""
+        """Starts a streaming replica from a base backup of the primary."""
         stream = self.processes.relay(
             primary, replica, self.primary.port, sends="write_ack", receives="write_request"
         )
         folder = self.processes.subfolder(replica, "postgres")
         self.processes.run(
-            f"{PROGRAMS}/pg_basebackup",
+            f"{BIN_DIR}/pg_basebackup",
             f"--pgdata={folder}",
             "--write-recovery-conf",
             "--checkpoint=fast",
@@ -90,10 +90,10 @@ class PostgresReplicas(Setup):
         return await self.start_postgres(replica, folder, self.replay_settings())
 
     def replay_settings(self):
-        """The settings that delay the replay.
+        """Translates `replay_lag`, if set, into `recovery_min_apply_delay`.
 
-        PostgreSQL counts from the commit record on the primary, `replay_lag` from its arrival. So
-        the transfer must take a constant time, which is added.
+        PostgreSQL measures the delay from the commit on the primary, but `replay_lag` starts when
+        the record arrives. We add the network delay to compensate, so that delay must be constant.
         """
         lag = self.options.get("replay_lag")
         if lag is None:
@@ -105,7 +105,7 @@ class PostgresReplicas(Setup):
     async def start_postgres(self, at, folder, settings):
         """Starts a server and waits until it accepts queries."""
         port = self.processes.free_port()
-        command = [f"{PROGRAMS}/postgres", "-D", folder, "-p", port]
+        command = [f"{BIN_DIR}/postgres", "-D", folder, "-p", port]
         for name, value in (SETTINGS | settings).items():
             command += ["-c", f"{name}={value}"]
         self.processes.start(at, *command, port=port, at=at, user="postgres", stop=signal.SIGINT)

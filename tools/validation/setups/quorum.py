@@ -1,7 +1,7 @@
-"""Redis servers without a leader.
+"""Dynamo-style leaderless replication over independent Redis servers.
 
-Clients coordinate reads and writes as in Dynamo: they ask several replicas, wait for the first
-answers, and use the newest value.
+The client is the coordinator: it fans out each request and waits for a quorum. Reads return the
+newest version in that quorum.
 """
 
 import asyncio
@@ -21,19 +21,19 @@ class Quorum(Setup):
         self.versions = collections.Counter()
 
     async def read(self, at, key):
-        asked = list(self.replicas)
+        targets = list(self.replicas)
         if self.options.get("reads_to") == "random":
-            asked = self.network.random.sample(asked, self.options["r"])
+            targets = self.network.random.sample(targets, self.options["r"])
 
-        requests = [self.read_replica(at, replica, key) for replica in asked]
-        return max(await first(self.options["r"], requests))
+        requests = [self.read_replica(at, replica, key) for replica in targets]
+        return max(await first_n(self.options["r"], requests))
 
     async def write(self, at, key):
         self.versions[key] += 1
         version = self.versions[key]
 
         requests = [self.write_replica(at, replica, key, version) for replica in self.replicas]
-        await first(self.options["w"], requests)
+        await first_n(self.options["w"], requests)
         return version, self.now()
 
     async def read_replica(self, at, replica, key):
@@ -53,16 +53,16 @@ class Quorum(Setup):
         }
 
 
-async def first(number, requests):
-    """The results of the first requests that finish. The others continue."""
+async def first_n(n, requests):
+    """Returns the first `n` results to arrive, leaving the remaining requests running."""
     results = []
-    enough = asyncio.get_running_loop().create_future()
+    quorum = asyncio.get_running_loop().create_future()
 
     async def collect(request):
         results.append(await request)
-        if len(results) == number:
-            enough.set_result(results.copy())
+        if len(results) == n:
+            quorum.set_result(results.copy())
 
     for request in requests:
         asyncio.create_task(collect(request))
-    return await enough
+    return await quorum

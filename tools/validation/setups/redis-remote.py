@@ -1,4 +1,4 @@
-"""A Redis server, and clients elsewhere that reach it through relays."""
+"""A single Redis server with remote clients that connect through relays."""
 
 from testbed import redis
 from testbed.setup import Setup

@@ -1,4 +1,4 @@
-"""A Redis primary, and replicas that follow it or one another through relays."""
+"""Redis replication through relays, either directly from the primary or chained."""
 
 import asyncio
 
@@ -23,7 +23,7 @@ class RedisReplicas(Setup):
                 source = replica
 
     async def start_replica(self, at, source):
-        """Starts a server that follows the one at `source`, and waits until it does."""
+        """Starts a replica of `source` and waits for the replication link to come up."""
         port = self.servers[source].port
         stream = self.processes.relay(source, at, port, sends="write_ack", receives="write_request")
         server = self.start_redis(at, "--replicaof", "127.0.0.1", stream)
@@ -33,9 +33,9 @@ class RedisReplicas(Setup):
         return server
 
     def start_redis(self, at, *options):
-        """Starts a server. It keeps its data if its location fails, in a log of commands."""
-        keeps_log = "yes" if self.restarts else "no"
-        common = ["--appendonly", keeps_log, "--repl-diskless-sync-delay", 0]
+        """Starts a server, enabling AOF persistence if the scenario has a location outage."""
+        append_only = "yes" if self.restarts else "no"
+        common = ["--appendonly", append_only, "--repl-diskless-sync-delay", 0]
         return redis.start_server(self.processes, at, *common, *options, at=at)
 
     async def read(self, at, key):

@@ -1,9 +1,9 @@
-"""A Redis server and a Sentinel at each location, all behind relays.
+"""Redis failover, with one server and one Sentinel per location, all behind relays.
 
-Before each write, a client asks the Sentinel at its location for the primary.
+Clients look up the primary through their local Sentinel before every write.
 
-A write appends a unique number to the list of its key. So the lists of the last primary show which
-writes survived.
+To detect lost writes, each key is a list and each write appends a unique ID. Any ID missing from
+the final primary was lost.
 """
 
 import asyncio
@@ -15,10 +15,10 @@ from testbed.setup import Setup
 from testbed.units import seconds
 
 GROUP = "store"
-SECONDS_TO_SETTLE = 60
-# Sentinel pings once a second, votes, and sees the promotion a second later.
-SECONDS_TO_VOTE = 2
-# A title of the process would overwrite its environment, in which relays look for its location.
+SETTLE_TIMEOUT_SECONDS = 60
+# Sentinel pings only once a second and, after the vote, takes another second to see the promotion.
+FAILOVER_OVERHEAD_SECONDS = 2
+# Setting the process title clobbers the environment, which relays read to locate the process.
 KEEP_ENVIRONMENT = ["--set-proc-title", "no"]
 
 SENTINEL_CONFIGURATION = """\
@@ -46,7 +46,7 @@ class RedisWithSentinel(Setup):
                 await asyncio.sleep(0.1)
 
     def start_redis(self, at, port):
-        """Starts a server that announces the port of its relay instead of its own."""
+        """Starts a server that advertises its relay's port, so peers can't bypass the relay."""
         options = [*KEEP_ENVIRONMENT, "--repl-diskless-sync-delay", 0]
         options += ["--replica-announce-port", self.relays[at]]
 
@@ -71,7 +71,8 @@ class RedisWithSentinel(Setup):
                 group=GROUP,
                 primary=self.relays[self.options["primary"]],
                 majority=len(self.servers) // 2 + 1,
-                down_after_ms=(seconds(self.options["promote_after"]) - SECONDS_TO_VOTE) * 1000,
+                down_after_ms=(seconds(self.options["promote_after"]) - FAILOVER_OVERHEAD_SECONDS)
+                * 1000,
             )
         )
 
@@ -81,14 +82,14 @@ class RedisWithSentinel(Setup):
         return redis.Redis(port)
 
     async def knows_all_others(self, sentinel):
-        known = await sentinel.commands(
+        peer_lists = await sentinel.commands(
             ("SENTINEL", "REPLICAS", GROUP), ("SENTINEL", "SENTINELS", GROUP)
         )
-        return all(len(others) == len(self.servers) - 1 for others in known)
+        return all(len(peers) == len(self.servers) - 1 for peers in peer_lists)
 
     async def wait_for_one_primary(self):
-        """Waits until all other servers follow one. Returns that one."""
-        async with asyncio.timeout(SECONDS_TO_SETTLE):
+        """Waits for all servers to converge on a single primary, and returns it."""
+        async with asyncio.timeout(SETTLE_TIMEOUT_SECONDS):
             while True:
                 for server in self.servers.values():
                     if await self.leads_all_others(server):
@@ -99,12 +100,12 @@ class RedisWithSentinel(Setup):
         try:
             state = await server.command("INFO", "replication")
         except (EOFError, ConnectionError):
-            # A server closes its connections when its role changes.
+            # Redis drops client connections on a role change.
             return False
         return b"role:master" in state and state.count(b"state=online") == len(self.servers) - 1
 
     async def primary_for(self, at):
-        """The location of the primary, as the Sentinel at a location believes."""
+        """Returns the primary's location according to the Sentinel at location `at`."""
         _, port = await self.sentinels[at].command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", GROUP)
         return next(location for location, relay in self.relays.items() if relay == int(port))
 
@@ -125,5 +126,5 @@ class RedisWithSentinel(Setup):
         return lost_share(self.commits, surviving, warmup)
 
     def services(self):
-        """The time of a write includes the question to the Sentinel."""
+        """Returns the calibration request. The write time includes the Sentinel lookup."""
         return {"site.servers.service.write": lambda: self.write(self.options["primary"], 0)}

@@ -1,1 +1,1 @@
-"""Runs real stores and caches under the workload, network and faults of an edgelag scenario."""
+"""Runs real stores and caches under an edgelag scenario's workload, network, and faults."""

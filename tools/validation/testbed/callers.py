@@ -1,20 +1,20 @@
-"""Finds out which program opened a connection to a relay.
+"""Traces a relay connection back to the process that opened it, using `/proc`.
 
-Programs that share one address of a server need it.
+When peers all reach a server at the same address, the relay port doesn't identify their location.
 """
 
 import os
 import pathlib
 
-# Programs of the testbed have their location in this environment variable.
+# The environment variable that tags each testbed process with its location.
 LOCATION = "EDGELAG_LOCATION"
 
 
 def location(port, testbed):
-    """The location of the program whose end of a connection has this port.
+    """Returns the location of the process that connected from source port `port`.
 
-    `testbed` is the process that started the program. Returns `None` if the connection is closed,
-    or if the program is a tool without a location.
+    Searches the children of PID `testbed`. Returns `None` if the connection is closed or the
+    process is a utility with no location.
     """
     socket = f"socket:[{inode(port)}]"
     for children in pathlib.Path(f"/proc/{testbed}/task").glob("*/children"):
@@ -25,7 +25,7 @@ def location(port, testbed):
 
 
 def environment(pid):
-    """The environment variables with which a process has started."""
+    """Returns the environment that process `pid` started with."""
     variables = {}
     for entry in pathlib.Path(f"/proc/{pid}/environ").read_text().split("\0"):
         name, _, value = entry.partition("=")
@@ -34,8 +34,8 @@ def environment(pid):
 
 
 def inode(port):
-    """The number of the socket with this port; `None` if there is none."""
-    _heading, *lines = pathlib.Path("/proc/net/tcp").read_text().splitlines()
+    """Returns the inode of the TCP socket bound to `port`, or `None` if there isn't one."""
+    _header, *lines = pathlib.Path("/proc/net/tcp").read_text().splitlines()
     for line in lines:
         columns = line.split()
         _address, _, local_port = columns[1].partition(":")
@@ -45,7 +45,7 @@ def inode(port):
 
 
 def open_files(pid):
-    """What the file descriptors of a process refer to."""
+    """Yields the target of each file descriptor that process `pid` has open."""
     for descriptor in pathlib.Path(f"/proc/{pid}/fd").glob("*"):
         try:
             yield os.readlink(descriptor)

@@ -1,4 +1,4 @@
-"""Clients that start operations at planned times, without waiting for earlier answers."""
+"""Open-loop clients: operations start on schedule, even if earlier ones are still in flight."""
 
 import asyncio
 import contextlib
@@ -6,14 +6,14 @@ import contextlib
 from . import clock
 from .operations import Operation
 
-SECONDS_FOR_LAST_ANSWERS = 5
+DRAIN_TIMEOUT_SECONDS = 5
 
 
-async def run(setup, planned, timeout, lateness):
-    """Carries out the planned operations. Returns them after the last answer."""
+async def run(setup, schedule, timeout, lateness):
+    """Runs the schedule and returns its operations once they finish or the drain times out."""
     operations = []
     running = set()
-    for plan in planned:
+    for plan in schedule:
         start = setup.trial_start + plan.start
         await asyncio.sleep(start - clock.now())
         lateness.record(start)
@@ -22,37 +22,37 @@ async def run(setup, planned, timeout, lateness):
         operation = Operation(plan.client, kind, plan.key, setup.now())
         operations.append(operation)
 
-        task = asyncio.create_task(carry_out(setup, plan, operation, timeout))
+        task = asyncio.create_task(run_with_retries(setup, plan, operation, timeout))
         running.add(task)
         task.add_done_callback(running.discard)
 
     if running:
-        await asyncio.wait(running, timeout=SECONDS_FOR_LAST_ANSWERS)
+        await asyncio.wait(running, timeout=DRAIN_TIMEOUT_SECONDS)
     for task in running:
         task.cancel()
     return operations
 
 
-async def carry_out(setup, plan, operation, timeout):
-    """Carries out one operation, with the retries of its client."""
-    for wait in plan.retries:
+async def run_with_retries(setup, plan, operation, timeout):
+    for backoff in plan.retries:
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(attempt(setup, plan, operation, timeout), timeout)
         if operation.answered:
             return
-        await asyncio.sleep(wait)
+        await asyncio.sleep(backoff)
     await attempt(setup, plan, operation, timeout)
 
 
 async def attempt(setup, plan, operation, timeout):
-    """Tries an operation once.
+    """Makes one attempt and records the outcome in `operation`.
 
-    After `timeout` its client does not wait any longer, but the last attempt continues.
+    A response after `timeout` counts as a failure. Cancellation is up to the caller, which lets the
+    final attempt keep running.
     """
     start = setup.now()
-    there, back = plan.access
-    if there:
-        await asyncio.sleep(there)
+    request_delay, response_delay = plan.access
+    if request_delay:
+        await asyncio.sleep(request_delay)
 
     try:
         if plan.kind == "read":
@@ -60,8 +60,8 @@ async def attempt(setup, plan, operation, timeout):
         else:
             change = setup.write if plan.kind == "write" else setup.delete
             operation.version, operation.committed = await change(plan.at, plan.key)
-        if back:
-            await asyncio.sleep(back)
+        if response_delay:
+            await asyncio.sleep(response_delay)
         operation.answered = setup.now() - start <= timeout
     except Exception as error:
         operation.error = repr(error)

@@ -1,4 +1,4 @@
-"""An event loop with precise timers, and how late its timers are."""
+"""Provides an event loop with high-resolution timers and measures timer jitter."""
 
 import asyncio
 import contextlib
@@ -7,24 +7,24 @@ import time
 import typing
 
 now = time.monotonic
-# Timers that are later than this in one of a hundred cases change the results.
+# A p99 timer lateness above this many seconds skews the results.
 MAX_LATENESS = 0.001
-PAUSE_BETWEEN_TIMERS = 0.005
+SAMPLE_INTERVAL = 0.005
 
 
 def run(main):
-    """Runs a coroutine with precise timers."""
+    """Runs a coroutine to completion on the high-resolution event loop."""
     with asyncio.Runner(loop_factory=precise_loop) as runner:
         return runner.run(main)
 
 
 def precise_loop():
-    # `select` waits to the microsecond. The default `epoll` rounds timers up to a millisecond.
+    # `select` has microsecond resolution. The default, `epoll`, rounds up to whole milliseconds.
     return asyncio.SelectorEventLoop(selectors.SelectSelector())
 
 
 class Quantiles(typing.NamedTuple):
-    """How late the timers of a program were, in seconds."""
+    """A summary of one process's timer lateness, in seconds."""
 
     median: float
     p99: float
@@ -32,23 +32,23 @@ class Quantiles(typing.NamedTuple):
 
 
 class Lateness:
-    """By how much timers were late, in seconds."""
+    """Tracks how long after their deadlines timers fire, in seconds."""
 
     def __init__(self):
         self.values = []
 
-    def record(self, planned):
-        self.values.append(now() - planned)
+    def record(self, deadline):
+        self.values.append(now() - deadline)
 
     @contextlib.asynccontextmanager
     async def observed(self):
-        """Starts a timer again and again during the enclosed work, and records how late it is."""
+        """Samples lateness with a periodic timer while the `async with` block runs."""
 
         async def observe():
             while True:
-                planned = now() + PAUSE_BETWEEN_TIMERS
-                await asyncio.sleep(PAUSE_BETWEEN_TIMERS)
-                self.record(planned)
+                deadline = now() + SAMPLE_INTERVAL
+                await asyncio.sleep(SAMPLE_INTERVAL)
+                self.record(deadline)
 
         task = asyncio.create_task(observe())
         yield
@@ -61,13 +61,13 @@ class Lateness:
 
 
 def worst(lateness):
-    """The largest of each of several `Quantiles`; `None` if there are none."""
-    known = [quantiles for quantiles in lateness if quantiles]
-    if not known:
+    """Returns the field-wise maximum of the given `Quantiles`, or `None` if there aren't any."""
+    summaries = [quantiles for quantiles in lateness if quantiles]
+    if not summaries:
         return None
-    return Quantiles(*(max(values) for values in zip(*known)))
+    return Quantiles(*(max(values) for values in zip(*summaries)))
 
 
 def was_disturbed(*lateness):
-    """Whether the machine was too busy for precise timers, by the `Quantiles` of some programs."""
+    """Returns whether any process's p99 timer lateness shows that the machine was overloaded."""
     return any(quantiles.p99 > MAX_LATENESS for quantiles in lateness if quantiles)

@@ -1,4 +1,4 @@
-"""Compares samples of predicted operations with samples of measured ones."""
+"""Checks whether predictions match measurements, allowing for sampling error."""
 
 import dataclasses
 import math
@@ -15,7 +15,10 @@ HIT_TOLERANCE = 0.005
 
 @dataclasses.dataclass
 class Row:
-    """One metric. Values are shares, shown in %, seconds, shown in ms, or requests per second."""
+    """A predicted and measured value for one metric.
+
+    Values are fractions (displayed as %), seconds (displayed as ms), or requests per second.
+    """
 
     metric: str
     unit: str
@@ -33,33 +36,33 @@ class Row:
 
 
 def compare(scenario, predicted, measured, confidence):
-    """One row for each metric that both lists of samples have."""
+    """Returns a row for each metric available in both the predicted and the measured samples."""
     rows = []
     for metric in metrics(scenario):
-        expected = estimate_of(metric, predicted)
-        found = estimate_of(metric, measured)
-        if expected is None or found is None:
+        expected = estimate_metric(metric, predicted)
+        actual = estimate_metric(metric, measured)
+        if expected is None or actual is None:
             continue
 
-        found = with_error(found, expected)
-        allowed = metric.allowed_difference(expected, found, confidence)
-        rows.append(Row(metric.name, metric.unit, expected, found, allowed))
+        actual = with_error(actual, expected)
+        allowed = metric.allowed_difference(expected, actual, confidence)
+        rows.append(Row(metric.name, metric.unit, expected, actual, allowed))
 
     rows += lost_writes_row(predicted, measured, confidence)
     rows += visibility_row(predicted, measured)
     return rows
 
 
-def estimate_of(metric, samples):
+def estimate_metric(metric, samples):
     groups = [sample.operations for sample in samples]
     return estimate(groups, metric.statistic, metric.is_pooled)
 
 
 def with_error(measured, predicted):
-    """The measured estimate with a standard error.
+    """Fills in the measurement's standard error if it's missing.
 
-    A measurement during faults is a single sample. If the prediction is right, it varies as much as
-    one trial.
+    A run with faults yields only one sample. Under the null hypothesis that the prediction is
+    correct, that sample has the variance of one simulated trial.
     """
     if measured.standard_error is not None:
         return measured
@@ -67,45 +70,46 @@ def with_error(measured, predicted):
 
 
 def lost_writes_row(predicted, measured, confidence):
-    """The share of lost writes, if both sides know it.
+    """Compares the fraction of lost writes. Returns `[]` if either side lacks the metric.
 
-    It belongs to whole trials, not to their operations.
+    Loss is recorded per trial, so it can't be pooled across operations.
     """
-    share = operator.attrgetter("log.lost_writes")
-    expected = estimate(predicted, share, is_pooled=False)
-    found = estimate(measured, share, is_pooled=False)
-    if expected is None or found is None:
+    lost_fraction = operator.attrgetter("log.lost_writes")
+    expected = estimate(predicted, lost_fraction, is_pooled=False)
+    actual = estimate(measured, lost_fraction, is_pooled=False)
+    if expected is None or actual is None:
         return []
 
-    found = with_error(found, expected)
-    allowed = max(joint_interval(expected, found, confidence), LOSS_TOLERANCE)
-    return [Row("lost writes", "%", expected, found, allowed)]
+    actual = with_error(actual, expected)
+    allowed = max(joint_interval(expected, actual, confidence), LOSS_TOLERANCE)
+    return [Row("lost writes", "%", expected, actual, allowed)]
 
 
 def traffic_rows(predicted, measured, confidence):
-    """One row for each measured metric of caches.
+    """Compares the measured cache metrics: hit ratio and origin request rate.
 
-    Both sides are lists with the values of each trial or batch.
+    `predicted` and `measured` each hold one dict of metric values per trial or batch.
     """
     rows = []
     for metric_key in measured[0]:
         value = operator.itemgetter(metric_key)
         expected = estimate(predicted, value, is_pooled=False)
-        found = with_error(estimate(measured, value, is_pooled=False), expected)
-        interval = joint_interval(expected, found, confidence)
+        actual = with_error(estimate(measured, value, is_pooled=False), expected)
+        interval = joint_interval(expected, actual, confidence)
 
         if metric_key.metric == "hit_ratio":
-            rows.append(Row("hit ratio", "%", expected, found, max(interval, HIT_TOLERANCE)))
+            rows.append(Row("hit ratio", "%", expected, actual, max(interval, HIT_TOLERANCE)))
         else:
             when = "" if metric_key.phase == "*" else f" {metric_key.phase} the fault"
-            rows.append(Row(f"origin requests{when}", "/s", expected, found, interval))
+            rows.append(Row(f"origin requests{when}", "/s", expected, actual, interval))
     return rows
 
 
 def visibility_row(predicted, measured):
-    """The root mean square difference between both curves of t-visibility.
+    """Compares the predicted and measured t-visibility curves by their RMS difference.
 
-    The row's prediction is the difference that random errors alone cause. Twice as much is allowed.
+    The row's predicted value is the difference expected from sampling noise alone. The row passes
+    at up to twice that value, or `VISIBILITY_TOLERANCE` if that is larger.
     """
     window = visibility_window(predicted)
     if not window:
@@ -113,11 +117,11 @@ def visibility_row(predicted, measured):
 
     differences = []
     errors = []
-    for one, other in zip(visibility(predicted, window), visibility(measured, window)):
-        expected = Estimate(one.y, one.standard_error)
-        found = with_error(Estimate(other.y, other.standard_error), expected)
-        differences.append(expected.value - found.value)
-        errors.append(joint_error(expected, found))
+    for prediction, measurement in zip(visibility(predicted, window), visibility(measured, window)):
+        expected = Estimate(prediction.y, prediction.standard_error)
+        actual = with_error(Estimate(measurement.y, measurement.standard_error), expected)
+        differences.append(expected.value - actual.value)
+        errors.append(joint_error(expected, actual))
 
     noise = root_mean_square(errors)
     row = Row(

@@ -1,6 +1,6 @@
-"""Connections to a server on this machine.
+"""A connection pool for a server on localhost.
 
-Each carries one request at a time; more are opened when needed.
+Requests never share a connection concurrently, so the pool grows on demand.
 """
 
 import asyncio
@@ -12,7 +12,7 @@ from . import clock
 
 
 class Idle(typing.NamedTuple):
-    """A connection without a request."""
+    """A pooled connection waiting to be reused."""
 
     since: float
     reader: asyncio.StreamReader
@@ -21,14 +21,14 @@ class Idle(typing.NamedTuple):
 
 class Connections:
     def __init__(self, port, pause=0.0):
-        """A connection is used again after `pause` seconds."""
+        """Creates a pool whose connections must sit idle for `pause` seconds before reuse."""
         self.port = port
         self.pause = pause
-        self.idle = collections.deque()  # the oldest first
+        self.idle = collections.deque()  # oldest first
 
     @contextlib.asynccontextmanager
     async def connection(self):
-        """A connection for one request, as a stream to read from and one to write to."""
+        """Checks out a connection for one request and yields its `(reader, writer)` pair."""
         self.forget_closed()
         if self.idle and clock.now() >= self.idle[0].since + self.pause:
             _, reader, writer = self.idle.popleft()
@@ -38,13 +38,13 @@ class Connections:
         try:
             yield reader, writer
         except BaseException:
-            # The rest of the answer could still arrive and would be taken for the next one.
+            # Don't reuse the connection: leftover bytes would be mistaken for the next response.
             writer.close()
             raise
         self.idle.append(Idle(clock.now(), reader, writer))
 
     def forget_closed(self):
-        """Skips the idle connections that the server has closed, as Redis does in a failover."""
+        """Evicts closed connections from the front of the pool, such as after a Redis failover."""
         while self.idle and self.idle[0].reader.at_eof():
             self.idle.popleft().writer.close()
 

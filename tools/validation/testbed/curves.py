@@ -1,4 +1,4 @@
-"""Curves of predicted and measured operations over the same points."""
+"""Computes curves on a common grid, so predictions and measurements can be compared pointwise."""
 
 import dataclasses
 import math
@@ -8,12 +8,12 @@ from .estimates import Estimate, quantile
 from .metrics import answered_reads, staleness_ages
 
 VISIBILITY_POINTS = 15
-CDF_SHARES = [number / 100 for number in range(100)]
+CDF_LEVELS = [number / 100 for number in range(100)]
 TIMELINE_SLICES = 40
 
 
 class Sample(typing.NamedTuple):
-    """One of the groups that estimates need: some operations and the log that they are from."""
+    """The operations in one trial or batch, along with the log they came from."""
 
     log: object
     operations: list
@@ -22,12 +22,12 @@ class Sample(typing.NamedTuple):
 class Point(typing.NamedTuple):
     x: float
     y: float
-    standard_error: float | None = None  # `None` if there is no estimate
+    standard_error: float | None = None  # `None` if unknown
 
 
 @dataclasses.dataclass(slots=True)
 class Count:
-    """How many of some attempts were hits."""
+    """The numerator and denominator of a hit ratio."""
 
     hits: int = 0
     attempts: int = 0
@@ -38,19 +38,19 @@ class Count:
 
 
 def visibility_window(samples):
-    """The time after a commit in which nearly all stale reads happen."""
+    """Returns the time window after a commit that covers 99.9% of stale reads."""
     ages = [age for sample in samples for age in staleness_ages(sample.operations)]
     return quantile(ages, 0.999)
 
 
 def visibility(samples, window):
-    """t-visibility: the share of reads that have a version, by the time since its commit."""
+    """Computes t-visibility: the fraction of reads that see a write t seconds after it commits."""
     counts = [visibility_counts(sample, window) for sample in samples]
-    return shares(counts, window / VISIBILITY_POINTS)
+    return ratio_curve(counts, window / VISIBILITY_POINTS)
 
 
 def visibility_counts(sample, window):
-    """The reads in each part of the window. A hit returns the version or a newer one."""
+    """Bins reads by time since commit. A read is a hit if it saw that version or a newer one."""
     counts = [Count() for _ in range(VISIBILITY_POINTS)]
     for read in answered_reads(sample.operations):
         for since, version in sample.log.commits_before(read, window):
@@ -60,12 +60,12 @@ def visibility_counts(sample, window):
 
 
 def timeline(samples, duration, check):
-    """The share of operations for which `check` is true, by time.
+    """Computes the fraction of operations that satisfy `check` in each time bin.
 
-    Ignores those for which it is `None`.
+    `check` can return `None` to exclude an operation.
     """
     counts = [timeline_counts(sample, duration, check) for sample in samples]
-    return shares(counts, duration / TIMELINE_SLICES)
+    return ratio_curve(counts, duration / TIMELINE_SLICES)
 
 
 def timeline_counts(sample, duration, check):
@@ -77,31 +77,31 @@ def timeline_counts(sample, duration, check):
     return counts
 
 
-def shares(counts, width):
-    """A point in the middle of each slice of time that has attempts.
+def ratio_curve(counts, width):
+    """Yields the hit ratio at the midpoint of each nonempty time bin.
 
-    `counts` has a `Count` for each sample and slice.
+    `counts[i][j]` is the `Count` for sample `i` and bin `j`.
     """
     for index, groups in enumerate(zip(*counts)):
-        if share := ratio(groups):
-            yield Point((index + 0.5) * width, share.value, share.standard_error)
+        if fraction := ratio(groups):
+            yield Point((index + 0.5) * width, fraction.value, fraction.standard_error)
 
 
 def ratio(groups):
-    """The estimate of the share of hits from the `Count` of each group; `None` without attempts."""
+    """Pools per-group `Count`s with a ratio estimator. Returns `None` if there were no attempts."""
     attempts = sum(group.attempts for group in groups)
     if not attempts:
         return None
 
-    share = sum(group.hits for group in groups) / attempts
+    fraction = sum(group.hits for group in groups) / attempts
     if len(groups) == 1:
-        return Estimate(share, None)
+        return Estimate(fraction, None)
 
-    deviations = sum((group.hits - share * group.attempts) ** 2 for group in groups)
-    return Estimate(share, math.sqrt(deviations * len(groups) / (len(groups) - 1)) / attempts)
+    deviations = sum((group.hits - fraction * group.attempts) ** 2 for group in groups)
+    return Estimate(fraction, math.sqrt(deviations * len(groups) / (len(groups) - 1)) / attempts)
 
 
 def cumulative(values):
-    """The share of values up to a value, without the largest hundredth."""
+    """Returns the empirical CDF up to the 99th percentile."""
     ordered = sorted(values)
-    return [Point(ordered[int(share * len(ordered))], share) for share in CDF_SHARES]
+    return [Point(ordered[int(q * len(ordered))], q) for q in CDF_LEVELS]

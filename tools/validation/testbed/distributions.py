@@ -1,4 +1,4 @@
-"""Random times with the distributions of a scenario."""
+"""Samples durations from the distributions that a scenario specifies."""
 
 import bisect
 import itertools
@@ -8,9 +8,9 @@ from .units import seconds, share
 
 
 def sampler(spec):
-    """A function that draws a time in seconds with a random generator.
+    """Returns a function that takes an RNG and draws a duration in seconds.
 
-    `spec` is a time or a distribution.
+    `spec` is either a constant, such as "5ms", or a distribution table.
     """
     if isinstance(spec, str):
         constant = seconds(spec)
@@ -30,7 +30,7 @@ def exponential(options):
 
 
 def normal(options):
-    """Without negative values: they are drawn again."""
+    """Returns a sampler for a normal distribution, truncated at zero by rejection sampling."""
     mean, deviation = seconds(options["mean"]), seconds(options["sd"])
 
     def draw(rng):
@@ -64,26 +64,26 @@ def pareto(options):
 
 
 def shifted(options):
-    by, rest = seconds(options["by"]), sampler(options["rest"])
-    return lambda rng: by + rest(rng)
+    offset, rest = seconds(options["by"]), sampler(options["rest"])
+    return lambda rng: offset + rest(rng)
 
 
 def mixture(parts):
     samplers = [sampler(part["of"]) for part in parts]
-    cumulated = list(itertools.accumulate(part["weight"] for part in parts))
-    return lambda rng: rng.choices(samplers, cum_weights=cumulated)[0](rng)
+    cum_weights = list(itertools.accumulate(part["weight"] for part in parts))
+    return lambda rng: rng.choices(samplers, cum_weights=cum_weights)[0](rng)
 
 
 def quantiles(points):
-    """Linear between the given points."""
-    shares = [share(point["at"]) for point in points]
+    """Returns an inverse transform sampler that interpolates linearly between quantiles."""
+    levels = [share(point["at"]) for point in points]
     values = [seconds(point["value"]) for point in points]
 
     def draw(rng):
-        at = rng.random()
-        upper = min(max(bisect.bisect_right(shares, at), 1), len(shares) - 1)
-        part = (at - shares[upper - 1]) / (shares[upper] - shares[upper - 1])
-        return values[upper - 1] + part * (values[upper] - values[upper - 1])
+        q = rng.random()
+        upper = min(max(bisect.bisect_right(levels, q), 1), len(levels) - 1)
+        fraction = (q - levels[upper - 1]) / (levels[upper] - levels[upper - 1])
+        return values[upper - 1] + fraction * (values[upper] - values[upper - 1])
 
     return draw
 

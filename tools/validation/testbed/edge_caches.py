@@ -1,6 +1,6 @@
-"""The base of setups with HTTP caches.
+"""Shared scaffolding for HTTP cache setups.
 
-The origin is part of the testbed, and so knows each version exactly.
+The origin runs inside the testbed, which gives us ground truth for every page version.
 """
 
 import asyncio
@@ -14,19 +14,19 @@ from .setup import Overhead, Setup
 from .traffic import Lookup, Traffic
 from .units import names, seconds, share
 
-# After an answer from an expired entry, nginx renews the entry before it answers the next request
-# on the connection. The readers are different users, so they do not wait for this.
-PAUSE_OF_CONNECTIONS = 0.1
+# After serving an expired entry, nginx revalidates it before handling the connection's next
+# request. Independent users wouldn't see this head-of-line blocking, so delay reuse (in seconds).
+CONNECTION_REUSE_DELAY = 0.1
 
 
 class EdgeCaches(Setup):
-    """Caches of the namespace `pages`: one at each location of readers, and perhaps an upper one.
+    """Serves the `pages` namespace through a cache per reader location and an optional upper tier.
 
-    Subclasses start them. Editors write at the origin. Flows have a folder for each namespace, in
-    which `KEY.VERSION` names one version.
+    Subclasses start the cache processes. Writes go directly to the origin. Flows request
+    `/NAMESPACE/KEY`, or `/NAMESPACE/KEY.VERSION` for a specific version.
     """
 
-    # The table of the scenario with the rules of the caches that the readers ask.
+    # The client-facing tier's name in the scenario's `cache` table.
     first_tier = "edge"
 
     async def start(self):
@@ -44,7 +44,7 @@ class EdgeCaches(Setup):
         self.start_tiers()
 
     def keep_times(self):
-        """For how many seconds the origin keeps a replaced version, by namespace."""
+        """Returns each namespace's retention period for superseded versions, in seconds."""
         times = {}
         for client in self.scenario["client"].values():
             for step in client.get("steps", []):
@@ -70,38 +70,35 @@ class EdgeCaches(Setup):
             self.add_cache(at, tier, self.processes.relay(at, source, port))
 
     def add_cache(self, at, tier, source):
-        """Starts a cache with the rules of a tier in front of the port `source`.
-
-        Returns its port.
-        """
+        """Starts and registers a cache for `tier` with upstream port `source`. Returns its port."""
         port = self.start_cache(at, tier, source)
-        self.caches[at] = http.Http(port, PAUSE_OF_CONNECTIONS)
+        self.caches[at] = http.Http(port, CONNECTION_REUSE_DELAY)
         if "purge" in tier:
             self.purge_delays[at] = tier["purge"].get("delay", "0s")
         return port
 
     def start_cache(self, at, tier, source):
-        """Starts the program of a cache. Returns its port."""
+        """Starts the cache process and returns its port."""
         raise NotImplementedError
 
     async def remove(self, at, key):
-        """Removes a page from the cache at a location."""
+        """Purges `key` from the cache at location `at`."""
         raise NotImplementedError
 
     def page(self, path):
-        """The answer of the origin: the version of the page, or of its deletion."""
+        """Handles an origin request. The response body is the page's or tombstone's version."""
         self.traffic.origin_requests.append(self.now())
         if self.origin_fails():
             return http.Response(500, b"error")
 
-        path_of_key, _, named = path.partition(".")
-        # Only a named version must be a number: `as_user.py` stores the texts of a probe.
-        is_unwritten = named and int(named) > self.versions[path_of_key]
+        key_path, _, url_version = path.partition(".")
+        # Compare only for versioned URLs: `as_user.py` stores non-numeric values in `versions`.
+        is_unwritten = url_version and int(url_version) > self.versions[key_path]
         status = 404 if is_unwritten or path in self.deleted else 200
-        return http.Response(status, str(named or self.versions[path]).encode())
+        return http.Response(status, str(url_version or self.versions[path]).encode())
 
     def origin_fails(self):
-        """Whether the origin answers a request that arrives now with an error."""
+        """Decides at random whether an active `store-errors` fault fails the current request."""
         for fault in faults_of(self.scenario):
             errors = fault["what"].get("store-errors")
             start, end = period(fault)
@@ -137,7 +134,7 @@ class EdgeCaches(Setup):
         return committed
 
     def commit(self, at, key):
-        """Makes the next version of a page, and starts its purges. Returns what `write` returns."""
+        """Bumps a page's version and schedules its purges. Returns `(version, commit time)`."""
         if self.origin_fails():
             raise RuntimeError("the origin answers with an error")
 
@@ -159,7 +156,7 @@ class EdgeCaches(Setup):
 
     def services(self):
         [edge, *_] = self.edges
-        # A miss in the cache next to the origin fills only one tier.
+        # Time misses on the cache closest to the origin, so that each one fills a single tier.
         [innermost, *_] = self.caches
         unused_keys = itertools.count(-1, -1)
 

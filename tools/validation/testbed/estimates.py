@@ -1,9 +1,8 @@
-"""Estimates with confidence intervals from ten groups of operations.
+"""Computes confidence intervals by splitting operations into nearly independent groups.
 
-A prediction has ten trials. A measurement is one run, cut into ten batches of equal length (the
-method of batch means). Both give ten nearly independent values, so Student's distribution with nine
-degrees of freedom applies. Some setups have more than ten runs and trials; their intervals
-are up to a tenth too wide.
+A prediction uses ten trials. A measurement uses the method of batch means, splitting one run into
+ten equal intervals. Either way, Student's t-distribution with nine degrees of freedom applies. For
+setups with more than ten runs and trials, this is conservative: intervals are up to 10% too wide.
 """
 
 import math
@@ -11,7 +10,7 @@ import statistics
 import typing
 
 GROUPS = 10
-# Two-sided quantiles of Student's distribution with nine degrees of freedom, by confidence.
+# Two-sided critical t-values for nine degrees of freedom, keyed by confidence level.
 STUDENT = {0.95: 2.262, 0.99: 3.250, 0.999: 4.781}
 
 
@@ -21,7 +20,7 @@ class Estimate(typing.NamedTuple):
 
 
 def batches(operations, start, end, count):
-    """Divides the operations between two times into batches of equal length."""
+    """Splits the operations that start in `[start, end)` into `count` equal time intervals."""
     groups = [[] for _ in range(count)]
     for operation in operations:
         if start <= operation.start < end:
@@ -30,10 +29,10 @@ def batches(operations, start, end, count):
 
 
 def estimate(groups, statistic, is_pooled=True):
-    """A statistic of all operations together, or its mean over the groups.
+    """Estimates `statistic`, deriving its standard error from the between-group variance.
 
-    Its error follows from the differences between the groups. `statistic` returns `None` for too
-    few operations; the estimate of such groups is `None` too.
+    Evaluates it over all operations if `is_pooled`, and otherwise averages the per-group values.
+    Returns `None` if `statistic` returns `None` (too few operations) for any group.
     """
     values = [statistic(group) for group in groups]
     if None in values:
@@ -48,25 +47,25 @@ def estimate(groups, statistic, is_pooled=True):
     return Estimate(value, statistics.stdev(values) / math.sqrt(len(values)))
 
 
-def joint_error(one, other):
-    """The standard error of the difference of two independent estimates."""
-    return math.hypot(one.standard_error, other.standard_error)
+def joint_error(a, b):
+    """Returns the standard error of `a - b`, assuming independent estimates."""
+    return math.hypot(a.standard_error, b.standard_error)
 
 
-def joint_interval(one, other, confidence):
-    """Half the width of the interval for the difference of two independent estimates."""
-    return STUDENT[confidence] * joint_error(one, other)
+def joint_interval(a, b, confidence):
+    """Returns the confidence interval half-width for `a - b`, assuming independent estimates."""
+    return STUDENT[confidence] * joint_error(a, b)
 
 
-def quantile(values, share):
-    """The smallest value that at least this share of the values does not exceed."""
+def quantile(values, q):
+    """Returns the nearest-rank `q`-quantile, or `None` if `values` is empty."""
     if not values:
         return None
-    rank = max(math.ceil(share * len(values)), 1)
+    rank = max(math.ceil(q * len(values)), 1)
     return sorted(values)[rank - 1]
 
 
 def mean(values):
-    """The mean of numbers, or the share of true values; `None` if there are none."""
+    """Returns the mean, counting booleans as 0 or 1, or `None` if `values` is empty."""
     values = list(values)
     return statistics.fmean(values) if values else None

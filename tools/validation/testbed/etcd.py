@@ -12,14 +12,14 @@ class EtcdError(Exception):
 
 class Etcd(Http):
     async def call(self, method, **request):
-        """Calls a method such as `kv/put`. Returns its answer."""
+        """Calls an API method such as `kv/put` and returns the decoded response."""
         response = await self.request("POST", f"/v3/{method}", json.dumps(request).encode())
         if response.status != 200:
             raise EtcdError(response.body.decode())
         return json.loads(response.body)
 
     async def watch(self):
-        """Yields the revision of each write from now on, as soon as this member applies it."""
+        """Watches all keys and yields each new revision as this member applies it."""
         all_keys = {"create_request": {"key": text("\0"), "range_end": text("\0")}}
         async with self.connection() as (reader, writer):
             writer.write(encode("POST", "/v3/watch", json.dumps(all_keys).encode()))
@@ -33,5 +33,5 @@ class Etcd(Http):
 
 
 def text(value):
-    """Keys and values are in base64."""
+    """Encodes a key or value as base64, which the gateway requires."""
     return base64.b64encode(str(value).encode()).decode()

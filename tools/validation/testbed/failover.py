@@ -1,49 +1,50 @@
-"""What a failover costs: the time without answered writes, and lost writes."""
+"""Measures the cost of a failover: write downtime and lost writes."""
 
 import itertools
 
 
 def has_failover(scenario):
-    """Whether the scenario has faults, and a store that replaces its leader or primary."""
+    """Returns whether the scenario uses backup promotion or injects faults under consensus."""
     elects = any("consensus" in policy for policy in policies(scenario))
     return promotes(scenario) or (elects and "fault" in scenario)
 
 
 def promotes(scenario):
-    """Whether a backup can become the primary, so that acknowledged writes can be lost."""
+    """Returns whether any namespace enables backup promotion, which can lose acked writes."""
     return any("promote_after" in policy.get("primary-backup", {}) for policy in policies(scenario))
 
 
 def policies(scenario):
-    """The table `replication` of each namespace."""
+    """Returns each namespace's `replication` table."""
     namespaces = scenario.get("namespace", {}).values()
     return [namespace.get("replication", {}) for namespace in namespaces]
 
 
 def time_without_writes(operations, population, fault, duration):
-    """The longest time between two answers to writes of a population that overlaps a fault.
+    """Returns the longest gap between write acks to `population` that overlaps the fault.
 
-    `fault` is its start and its end. If no answer follows, the time ends with the trial.
+    `fault` is a `(start, end)` pair. If writes never resume, the gap is right-censored at
+    `duration`.
     """
-    answers = []
+    ack_times = []
     for operation in operations:
-        is_own = operation.client.startswith(f"{population}/")
-        if is_own and operation.kind == "write" and operation.answered:
-            answers.append(operation.end)
-    answers.sort()
+        in_population = operation.client.startswith(f"{population}/")
+        if in_population and operation.kind == "write" and operation.answered:
+            ack_times.append(operation.end)
+    ack_times.sort()
 
     fault_start, fault_end = fault
-    pauses = []
-    for start, end in itertools.pairwise([*answers, duration]):
+    gaps = []
+    for start, end in itertools.pairwise([*ack_times, duration]):
         if end > fault_start and start < fault_end:
-            pauses.append(end - start)
-    return max(pauses, default=None)
+            gaps.append(end - start)
+    return max(gaps, default=None)
 
 
 def lost_share(writes, surviving, warmup):
-    """The share of the writes that committed after the warm-up, but have not survived.
+    """Returns the fraction of post-warmup commits that are missing from `surviving`.
 
-    `writes` has the time of the commit for the name of each write.
+    `writes` maps write IDs to commit times.
     """
     measured = {name for name, committed in writes.items() if committed >= warmup}
     return len(measured - surviving) / len(measured)

@@ -1,4 +1,4 @@
-"""Compares measured flows with edgelag's own values: exported operations do not show flows."""
+"""Checks measured flows against edgelag's reported metrics, as its operation export omits flows."""
 
 import functools
 
@@ -11,7 +11,7 @@ def intact(flows):
     return [flow for flow in flows if flow.cause is None]
 
 
-def failed_share(flows):
+def failure_rate(flows):
     return mean(flow.cause is not None for flow in flows)
 
 
@@ -19,14 +19,14 @@ def mean_retries(flows):
     return mean(flow.retries for flow in intact(flows))
 
 
-def flow_time(share, flows):
-    """A quantile of the time of intact flows."""
-    return quantile([flow.end - flow.start for flow in intact(flows)], share)
+def flow_time(q, flows):
+    """Returns the `q`-quantile of completion time among successful flows."""
+    return quantile([flow.end - flow.start for flow in intact(flows)], q)
 
 
-# Metrics that edgelag has, by the columns `metric` and `stat` of its tables.
+# Keyed by the `metric` and `stat` columns in edgelag's output tables.
 METRICS = {
-    ("flow_failures", "rate"): Metric("failed flows", "%", failed_share, SHARE_TOLERANCE),
+    ("flow_failures", "rate"): Metric("failed flows", "%", failure_rate, SHARE_TOLERANCE),
     ("flow_retries", "mean"): Metric("retries", "per flow", mean_retries, tolerance=0),
     ("flow_time", "p50"): time_metric("flow p50", functools.partial(flow_time, 0.5)),
     ("flow_time", "p95"): time_metric("flow p95", functools.partial(flow_time, 0.95)),
@@ -34,31 +34,31 @@ METRICS = {
 
 
 def flow_rows(predicted, batches, confidence):
-    """The rows of each client whose flows can break.
+    """Returns comparison rows for every client whose flows can fail.
 
-    `predicted` comes from `prediction.flows`, and `batches` are lists of flows.
+    `predicted` is the result of `prediction.flows`. Each batch is a list of measured flows.
     """
     rows = []
     for client, values in predicted.items():
         if ("flow_failures", "rate") not in values:
             continue
 
-        groups = [of_client(client, batch) for batch in batches]
+        groups = [filter_by_client(client, batch) for batch in batches]
         rows += metric_rows(client, values, groups, confidence)
     return rows
 
 
-def of_client(client, flows):
+def filter_by_client(client, flows):
     return [flow for flow in flows if flow.client == client]
 
 
 def metric_rows(client, values, groups, confidence):
-    """The `METRICS` of a client that both sides have."""
+    """Yields a row for each entry in `METRICS` that has both a prediction and a measurement."""
     for metric_key, metric in METRICS.items():
-        found = estimate(groups, metric.statistic)
-        if found is None or metric_key not in values:
+        actual = estimate(groups, metric.statistic)
+        if actual is None or metric_key not in values:
             continue
 
         expected = estimate(values[metric_key], float, is_pooled=False)
-        allowed = metric.allowed_difference(expected, found, confidence)
-        yield Row(f"{metric.name}: {client}", metric.unit, expected, found, allowed)
+        allowed = metric.allowed_difference(expected, actual, confidence)
+        yield Row(f"{metric.name}: {client}", metric.unit, expected, actual, allowed)

@@ -1,8 +1,8 @@
-"""Flows: what the clients of a scenario do in several steps, and where it breaks.
+"""Runs flows (scripted user journeys) against a real system and records why they fail.
 
-A read with `keep` asks for the version that it requires by name, as a page does with its assets, so
-the real system decides whether it breaks. Other reads ask for the key and compare the version. See
-docs/src/model/flows.md.
+A read with `keep` requests a specific version, the way a page references a fingerprinted asset, so
+the real system determines whether it succeeds. Any other read fetches the key and checks the
+version on the client. See docs/src/model/flows.md.
 """
 
 import asyncio
@@ -21,37 +21,37 @@ STEP_KEYS = {"read", "write", "at", "session", "after", "retries", "keep", "by_v
 
 @dataclasses.dataclass(slots=True)
 class Step:
-    """A step of one flow, with all that is random drawn."""
+    """A flow step with its location and delays already sampled."""
 
     kind: str  # "read" or "write"
     namespace: str
     at: str
-    after: float  # the time since the end of the step before
-    retries: list  # the wait before each retry
+    after: float  # think time after the previous step ends
+    retries: list  # backoff before each retry
     is_by_name: bool
 
 
 @dataclasses.dataclass(slots=True)
 class Flow:
-    """One flow. Times are in seconds, `start` and `end` since the start of the trial."""
+    """A planned flow and its outcome. `start` and `end` are in seconds since the trial started."""
 
     client: str
     item: int
     start: float
     steps: list
     end: float | None = None
-    cause: str | None = None  # why it broke: "too_new", "too_old", "read_your_writes" or "error"
+    cause: str | None = None  # on failure: "too_new", "too_old", "read_your_writes", or "error"
     retries: int = 0
     error: str | None = None
 
 
 def has_flows(scenario):
-    """Whether any client has steps. Then all clients of the scenario are carried out as flows."""
+    """Returns whether any client defines steps, in which case every client runs as a flow."""
     return any("steps" in client for client in scenario["client"].values())
 
 
 def plan(scenario, duration, seed):
-    """All flows of a trial, in order of their start."""
+    """Generates a trial's flows, sorted by start time."""
     if "fault" in scenario:
         raise ValueError("the testbed does not support faults with flows")
 
@@ -59,7 +59,7 @@ def plan(scenario, duration, seed):
     for name, client in scenario["client"].items():
         where = f"with flows (client.{name})"
         refuse_unsupported(client, CLIENT_KEYS, where)
-        for step in steps_of(client):
+        for step in client_steps(client):
             refuse_unsupported(step, STEP_KEYS, where)
         refuse_totals(client, name)
 
@@ -69,18 +69,18 @@ def plan(scenario, duration, seed):
 
 
 def flows_at(scenario, name, at, duration, seed):
-    """The flows of one client at one location.
+    """Yields the flows for client `name` at location `at`.
 
-    As in `workload.plan`, the reads of each key begin at a random time in the first half of the
-    warm-up.
+    Like `workload.plan`, this randomly staggers each key's first read over the first half of the
+    warmup, so that cache entries don't expire in lockstep.
     """
     client = scenario["client"][name]
-    steps = steps_of(client)
+    steps = client_steps(client)
     kind, namespace = action(steps[0])
     keys = scenario["namespace"][namespace]["keys"]
 
-    # Clients that begin with the same key share its first time, or the earliest of theirs would
-    # count.
+    # Leave the client name out of the seed, so clients that start on the same key share its offset.
+    # With independent offsets, the earliest would win.
     phases = random.Random(f"{seed}/first reads/{namespace}/{at}")
     latest = warmup_of(scenario) / 2
     first_reads = [phases.uniform(0, latest) for _ in range(keys["count"])]
@@ -93,19 +93,19 @@ def flows_at(scenario, name, at, duration, seed):
             yield Flow(name, item, start, [draw(step, at, rng) for step in steps])
 
 
-def steps_of(client):
-    """A client without steps has flows of one read."""
+def client_steps(client):
+    """Returns the client's steps, defaulting to a single read."""
     return client.get("steps") or [{"read": client["namespace"]}]
 
 
 def action(step):
-    """The kind and the namespace of a step of a scenario."""
+    """Returns a scenario step's `(kind, namespace)`."""
     kind = "read" if "read" in step else "write"
     return kind, step[kind]
 
 
 def draw(step, at, rng):
-    """A step of a scenario, for a user at a location."""
+    """Samples a concrete `Step` from a scenario step, for a user at location `at`."""
     kind, namespace = action(step)
     return Step(
         kind=kind,
@@ -118,29 +118,29 @@ def draw(step, at, rng):
 
 
 async def run(setup, flows, lateness):
-    """Carries out the planned flows, each to its end. Returns them, with what happened."""
+    """Runs every flow to completion and returns `flows` with the outcomes filled in."""
     commits = {}
-    async with asyncio.TaskGroup() as running:
+    async with asyncio.TaskGroup() as tasks:
         for flow in flows:
             start = setup.trial_start + flow.start
             await asyncio.sleep(start - clock.now())
             lateness.record(start)
-            running.create_task(User(setup, flow, commits).carry_out())
+            tasks.create_task(User(setup, flow, commits).carry_out())
     return flows
 
 
 class User:
-    """Carries out one flow.
+    """Executes a single flow.
 
-    `commits` has the time of each key and version, and is shared by all users.
+    All users share `commits`, which maps `(key, version)` to commit time.
     """
 
     def __init__(self, setup, flow, commits):
         self.setup = setup
         self.flow = flow
         self.commits = commits
-        self.written = {}  # versions by key
-        self.seen = None  # the version of the last read
+        self.written = {}  # key -> version that this flow wrote
+        self.seen = None  # version that later reads must match
 
     async def carry_out(self):
         flow = self.flow
@@ -157,18 +157,18 @@ class User:
         flow.end = self.setup.now()
 
     async def with_retries(self, step, key):
-        """Carries out a step. Returns why it failed for good, or `None`."""
-        for wait in step.retries:
+        """Runs a step with retries. Returns the final failure cause, or `None` on success."""
+        for backoff in step.retries:
             cause = await self.attempt(step, key)
-            # No retry brings an older version back.
+            # "too_new" is permanent: retrying can't bring back an older version.
             if cause in (None, "too_new"):
                 return cause
             self.flow.retries += 1
-            await asyncio.sleep(wait)
+            await asyncio.sleep(backoff)
         return await self.attempt(step, key)
 
     async def attempt(self, step, key):
-        """Tries a step once. Returns why it failed, or `None`."""
+        """Runs a step once. Returns the failure cause, or `None` on success."""
         try:
             if step.kind == "write":
                 return await self.write(step.at, key)
@@ -185,21 +185,20 @@ class User:
         self.commits[key, version] = committed
 
     async def read(self, at, key):
-        """Reads a key, and compares its version with what the flow has written or seen.
+        """Reads a key and checks its version against the flow's earlier writes and reads.
 
-        Keys of one change are always written together, so versions with the same number belong
-        together.
+        Related keys are always written together, so their version numbers are comparable.
         """
-        found = await self.setup.read(at, key)
+        version = await self.setup.read(at, key)
         if key in self.written:
-            return "read_your_writes" if found < self.written[key] else None
-        if self.seen is not None and found != self.seen:
-            return "too_new" if found > self.seen else "too_old"
-        self.seen = found
+            return "read_your_writes" if version < self.written[key] else None
+        if self.seen is not None and version != self.seen:
+            return "too_new" if version > self.seen else "too_old"
+        self.seen = version
         return None
 
     async def read_by_name(self, at, key):
-        """Asks for the version that the flow has seen."""
+        """Requests the exact version that the flow read earlier. Returns any failure cause."""
         if await self.setup.has_version(at, key, self.seen):
             return None
         return "too_new" if (key, self.seen + 1) in self.commits else "too_old"

@@ -1,4 +1,4 @@
-"""A small client and server for HTTP/1.1."""
+"""A minimal HTTP/1.1 client and server."""
 
 import asyncio
 import dataclasses
@@ -12,7 +12,7 @@ HOST = "testbed"
 class Response:
     status: int
     body: bytes = b""
-    # Only of a received response. Their names are in lower case.
+    # Set only on received responses. Header names are lowercase.
     headers: dict = dataclasses.field(default_factory=dict)
 
 
@@ -24,7 +24,7 @@ class Http(Connections):
         return await self.request("GET", path)
 
     async def request(self, method, path, content=b""):
-        """Requests a page. Returns the `Response`."""
+        """Sends a request on a pooled connection and returns the `Response`."""
         async with self.connection() as (reader, writer):
             writer.write(encode(method, path, content, self.headers(method, path)))
             status_line, headers = await read_head(reader)
@@ -39,19 +39,19 @@ def encode(method, path, content, headers):
 
 
 async def read_head(reader):
-    """The first line of a request or response, and its headers."""
+    """Reads the start line and headers of a request or response."""
     head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1")
-    first, *lines = head.removesuffix("\r\n\r\n").split("\r\n")
+    start_line, *lines = head.removesuffix("\r\n\r\n").split("\r\n")
 
     headers = {}
     for line in lines:
         name, value = line.split(":", 1)
         headers[name.lower()] = value.strip()
-    return first, headers
+    return start_line, headers
 
 
 async def read_body(reader, headers):
-    """The body of a response, sent at once or in chunks."""
+    """Reads a response body, assuming chunked encoding if there is no `Content-Length`."""
     if "content-length" in headers:
         return await reader.readexactly(int(headers["content-length"]))
     body = b""
@@ -61,22 +61,22 @@ async def read_body(reader, headers):
 
 
 async def read_chunk(reader):
-    """The next part of a response; empty at its end."""
+    """Reads the next chunk of a chunked body. Returns empty bytes at the end of the body."""
     if size := int(await reader.readuntil(b"\r\n"), 16):
         return (await reader.readexactly(size + 2))[:-2]
     while await reader.readuntil(b"\r\n") != b"\r\n":
-        pass  # a header after the body
+        pass  # skip trailers
     return b""
 
 
-async def serve(port, answer):
-    """Starts a server. `answer` returns the `Response` for a path."""
+async def serve(port, respond):
+    """Starts a server that calls `respond(path)` to build each `Response`."""
 
     async def handle(reader, writer):
         try:
             while True:
                 request_line, _ = await read_head(reader)
-                response = answer(request_line.split()[1])
+                response = respond(request_line.split()[1])
                 length = len(response.body)
                 head = f"HTTP/1.1 {response.status} \r\nContent-Length: {length}\r\n\r\n"
                 writer.write(head.encode() + response.body)

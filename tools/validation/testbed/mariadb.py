@@ -1,19 +1,19 @@
-"""A client for MariaDB."""
+"""A minimal client for the MariaDB wire protocol."""
 
 import struct
 
 from .connections import Connections
 
-# The newer protocol, with a user name and an empty password.
+# CLIENT_PROTOCOL_41 | CLIENT_SECURE_CONNECTION, to log in with a username and an empty password.
 CAPABILITIES = 0x200 | 0x8000
 MAX_PACKET = 1 << 24
 UTF8 = 33
 QUERY = b"\3"
-# First bytes of packets and of values.
+# Marker bytes that start a value or packet.
 NULL = 0xFB
 END = 0xFE
 ERROR = 0xFF
-# The number of bytes that follow in a long number, by its first byte.
+# Maps a length-encoded integer's prefix byte to the number of bytes that follow.
 NUMBER_SIZES = {0xFC: 2, 0xFD: 3, 0xFE: 8}
 
 
@@ -22,7 +22,7 @@ class MariaDbError(Exception):
 
 
 class MariaDb(Connections):
-    """Connects as the user `root`, without a password."""
+    """A connection pool that logs in as `root` with no password."""
 
     async def open(self):
         reader, writer = await super().open()
@@ -33,11 +33,11 @@ class MariaDb(Connections):
         return reader, writer
 
     async def query(self, statement):
-        """Executes a statement. Returns its rows, with all values as text."""
+        """Runs a query and returns its rows, with non-NULL values as strings."""
         async with self.connection() as (reader, writer):
             writer.write(packet(QUERY + statement.encode()))
             [columns] = await read_packet(reader)
-            # A packet describes each column, and one more ends them.
+            # Skip the column definitions and the EOF packet that follows them.
             for _ in range(columns + 1):
                 await read_packet(reader)
 
@@ -47,13 +47,13 @@ class MariaDb(Connections):
             return rows
 
     async def execute(self, statement):
-        """Executes a statement without rows. Returns the value that it gave to `LAST_INSERT_ID`."""
+        """Executes a statement that has no result set, and returns its `LAST_INSERT_ID`."""
         async with self.connection() as (reader, writer):
             writer.write(packet(QUERY + statement.encode()))
-            answer = await read_packet(reader)
+            response = await read_packet(reader)
 
-        _affected_rows, position = number(answer, 1)
-        last_insert_id, _ = number(answer, position)
+        _affected_rows, position = decode_int(response, 1)
+        last_insert_id, _ = decode_int(response, position)
         return last_insert_id
 
 
@@ -70,25 +70,25 @@ async def read_packet(reader):
 
 
 def is_end(body):
-    """Whether a packet ends the rows of an answer."""
+    """Returns whether `body` is the EOF packet that terminates a result set."""
     return body[0] == END and len(body) < 9
 
 
 def values(row):
-    """The values of a row; `None` for NULL."""
+    """Decodes a text protocol row, yielding a string per column or `None` for NULL."""
     position = 0
     while position < len(row):
         if row[position] == NULL:
             position += 1
             yield None
         else:
-            length, position = number(row, position)
+            length, position = decode_int(row, position)
             yield row[position : position + length].decode()
             position += length
 
 
-def number(body, position):
-    """A number in one, three, four or nine bytes, and the position after it."""
+def decode_int(body, position):
+    """Decodes a length-encoded integer (1, 3, 4, or 9 bytes). Returns it and the next position."""
     size = NUMBER_SIZES.get(body[position])
     if size is None:
         return body[position], position + 1

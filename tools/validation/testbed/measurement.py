@@ -12,22 +12,22 @@ from .setup import Overhead
 from .traffic import Traffic
 from .units import names, seconds
 
-# Requests to measure a service time, and the pause between them in seconds.
+# The sample size for each service time, and the pause between requests in seconds.
 SERVICE_REQUESTS = 300
 SERVICE_PAUSE = 0.002
-SERVICE_SHARES = (0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1)
+SERVICE_QUANTILES = (0, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 1)
 
 
 @dataclasses.dataclass
 class Measurement:
-    """What one run has shown."""
+    """The results of a single run."""
 
     log: Log
-    services: dict  # scenario keys with the distributions of idle service times
+    services: dict  # scenario key -> idle service time distribution
     client_lateness: clock.Quantiles
     relay_lateness: clock.Quantiles | None
     traffic: Traffic | None
-    flows: list  # of a scenario with steps, whose `log` is empty
+    flows: list  # replaces the operations in `log` if the scenario has steps
 
     @property
     def was_disturbed(self):
@@ -36,11 +36,11 @@ class Measurement:
 
 @dataclasses.dataclass
 class Series:
-    """All runs of a setup."""
+    """Repeated runs of the same setup."""
 
     runs: list[Measurement]
-    duration: float  # of each run, in seconds
-    priority: str  # as `precise_timers` names it
+    duration: float  # seconds per run
+    priority: str  # scheduling priority reported by `precise_timers`
 
     @property
     def was_disturbed(self):
@@ -48,12 +48,12 @@ class Series:
 
 
 async def measure(setup, duration):
-    """Measures one trial of this many seconds."""
+    """Starts and calibrates `setup`, then measures one trial lasting `duration` seconds."""
     scenario = setup.scenario
     processes = setup.processes
     has_flows = flows.has_flows(scenario)
     plan = flows.plan if has_flows else workload.plan
-    planned = plan(scenario, duration, processes.seed)
+    schedule = plan(scenario, duration, processes.seed)
 
     await setup.start()
     services = {key: await service_time(work) for key, work in setup.services().items()}
@@ -65,13 +65,13 @@ async def measure(setup, duration):
     lateness = clock.Lateness()
     operations = []
     finished_flows = []
-    # A garbage collection would stop all clients for some milliseconds.
+    # A GC pause would stall every client for several milliseconds.
     gc.disable()
     try:
         if has_flows:
-            finished_flows = await flows.run(setup, planned, lateness)
+            finished_flows = await flows.run(setup, schedule, lateness)
         else:
-            operations = await clients.run(setup, planned, client_timeout(scenario), lateness)
+            operations = await clients.run(setup, schedule, client_timeout(scenario), lateness)
     finally:
         gc.enable()
 
@@ -87,7 +87,7 @@ async def measure(setup, duration):
 
 
 def schedule_outages(scenario, processes, trial_start):
-    """Plans when programs end and start again because their location is down."""
+    """Schedules a process kill and restart for each `site-down` fault."""
     loop = asyncio.get_running_loop()
     for fault in faults_of(scenario):
         if outage := fault["what"].get("site-down"):
@@ -97,21 +97,18 @@ def schedule_outages(scenario, processes, trial_start):
 
 
 async def service_time(work):
-    """Does some work again and again.
-
-    Returns the distribution of its duration, as a scenario writes it.
-    """
+    """Times `work` repeatedly and returns its latency distribution in scenario (TOML) syntax."""
     durations = [await time_once(work) for _ in range(SERVICE_REQUESTS)]
 
     points = []
-    for share in SERVICE_SHARES:
-        nanoseconds = quantile(durations, share) * 1e9
-        points.append(f'{{ at = {share}, value = "{nanoseconds:.0f}ns" }}')
+    for q in SERVICE_QUANTILES:
+        nanoseconds = quantile(durations, q) * 1e9
+        points.append(f'{{ at = {q}, value = "{nanoseconds:.0f}ns" }}')
     return f"{{ quantiles = [{', '.join(points)}] }}"
 
 
 async def time_once(work):
-    """How many seconds some work takes after a pause."""
+    """Pauses, then times `work` in seconds. For an `Overhead`, returns `whole` minus `part`."""
     if isinstance(work, Overhead):
         return max(0, await time_once(work.whole) - await time_once(work.part))
 
@@ -122,9 +119,9 @@ async def time_once(work):
 
 
 def client_timeout(scenario):
-    """How long clients wait for an answer, in seconds.
+    """Returns the client request timeout, in seconds.
 
-    The timeout of a namespace with caches is that of the caches.
+    Ignores cached namespaces, whose `timeout` applies to the caches' upstream requests.
     """
     stores = [namespace for namespace in scenario["namespace"].values() if "cache" not in namespace]
     tables = [*scenario["client"].values(), *stores]

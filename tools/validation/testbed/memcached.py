@@ -1,21 +1,21 @@
-"""A client for memcached, with its meta commands."""
+"""A memcached client that speaks the meta protocol."""
 
 from .connections import Connections
 
 
 class Memcached(Connections):
     async def command(self, line, value=None):
-        """Sends a command, perhaps with a value to store.
+        """Sends a command line, followed by `value` if given.
 
-        Returns the words of the answer, and the value in it.
+        Returns the response line's tokens and the payload, which is `None` if there isn't one.
         """
         request = line if value is None else f"{line}\r\n{value}"
         async with self.connection() as (reader, writer):
             writer.write(f"{request}\r\n".encode())
-            words = (await reader.readuntil(b"\r\n")).decode().split()
-            if words[0] != "VA":
-                return words, None
+            tokens = (await reader.readuntil(b"\r\n")).decode().split()
+            if tokens[0] != "VA":
+                return tokens, None
 
-            size = int(words[1])
+            size = int(tokens[1])
             body = await reader.readexactly(size + len("\r\n"))
-            return words, body[:size]
+            return tokens, body[:size]

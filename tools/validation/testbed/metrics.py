@@ -1,4 +1,4 @@
-"""The metrics that are compared, and how large their differences may be."""
+"""Defines the metrics on which prediction and measurement must agree, and their tolerances."""
 
 import typing
 from functools import partial
@@ -13,66 +13,66 @@ SHARE_TOLERANCE = 0.005
 
 
 class Metric(typing.NamedTuple):
-    """A share (unit "%") or a time in seconds (unit "ms")."""
+    """A metric to compare. Values are fractions (displayed in "%") or seconds (in "ms")."""
 
     name: str
     unit: str
-    # Computes it from operations. Returns `None` if there are none to compute it from.
+    # Maps a list of operations to a value, or to `None` if no operation qualifies.
     statistic: typing.Callable
-    # Differences up to this value, or up to the share `relative` of the prediction, are allowed.
+    # The absolute tolerance, and the relative tolerance as a fraction of the prediction.
     tolerance: float
     relative: float = 0.0
-    # Operations of several trials are pooled unless their order matters.
+    # Whether to pool operations across trials. Metrics that depend on operation order can't.
     is_pooled: bool = True
 
     def allowed_difference(self, predicted, measured, confidence):
-        """The joint confidence interval of two estimates, or the tolerance if that is larger."""
+        """Returns the largest of the joint confidence interval and the two tolerances."""
         interval = joint_interval(predicted, measured, confidence)
         return max(interval, self.tolerance, self.relative * predicted.value)
 
 
 def time_metric(name, statistic, is_pooled=True):
-    """A time that may differ by 1 ms or by 5%."""
+    """Creates a duration metric with a tolerance of 1 ms or 5%, whichever is larger."""
     return Metric(name, "ms", statistic, tolerance=0.001, relative=0.05, is_pooled=is_pooled)
 
 
 def metrics(scenario):
-    """All metrics that a scenario can have."""
+    """Yields every metric that may apply to `scenario`."""
     yield Metric("stale reads", "%", stale_rate, SHARE_TOLERANCE)
-    for share in (0.5, 0.95):
-        yield time_metric(f"age of staleness p{share * 100:g}", partial(staleness_age, share))
+    for q in (0.5, 0.95):
+        yield time_metric(f"age of staleness p{q * 100:g}", partial(staleness_age, q))
 
     if any("sessions" in client for client in scenario["client"].values()):
-        own_writes = partial(violations, "read_your_writes")
+        read_your_writes = partial(violations, "read_your_writes")
         monotonic = partial(violations, "monotonic_reads")
-        yield Metric("read-your-writes violations", "%", own_writes, SHARE_TOLERANCE)
+        yield Metric("read-your-writes violations", "%", read_your_writes, SHARE_TOLERANCE)
         yield Metric("monotonic-read violations", "%", monotonic, SHARE_TOLERANCE)
 
     yield Metric("answered operations", "%", availability, tolerance=0.01)
     for kind in ("read", "write"):
-        for share in (0.5, 0.95, 0.99):
-            yield time_metric(f"{kind} latency p{share * 100:g}", partial(latency, kind, share))
+        for q in (0.5, 0.95, 0.99):
+            yield time_metric(f"{kind} latency p{q * 100:g}", partial(latency, kind, q))
 
     for name, fault in scenario.get("fault", {}).items():
         yield from fault_metrics(scenario, name, period(fault))
 
 
 def fault_metrics(scenario, name, fault):
-    """The metrics of one fault, which is a `Period`."""
+    """Yields the recovery and failover metrics for the `Period` `fault`."""
     duration = duration_of(scenario)
     if fault.end < duration:
-        time = partial(recovery, fault=fault, warmup=warmup_of(scenario), duration=duration)
+        statistic = partial(recovery, fault=fault, warmup=warmup_of(scenario), duration=duration)
         yield Metric(
-            f"recovery from {name}", "ms", time, tolerance=0.5, relative=0.1, is_pooled=False
+            f"recovery from {name}", "ms", statistic, tolerance=0.5, relative=0.1, is_pooled=False
         )
 
     if has_failover(scenario):
         for population in scenario["client"]:
-            time = partial(
+            statistic = partial(
                 time_without_writes, population=population, fault=fault, duration=duration
             )
             title = f"time without answered writes in {name}: {population}"
-            yield time_metric(title, time, is_pooled=False)
+            yield time_metric(title, statistic, is_pooled=False)
 
 
 def answered_reads(operations):
@@ -80,13 +80,13 @@ def answered_reads(operations):
 
 
 def stale_rate(operations):
-    """The share of the answered reads that are stale."""
+    """Returns the fraction of successful reads that were stale."""
     return mean(is_stale(read) for read in answered_reads(operations))
 
 
-def staleness_age(share, operations):
-    """A quantile of the age of staleness of stale reads."""
-    return quantile(staleness_ages(operations), share)
+def staleness_age(q, operations):
+    """Returns the `q`-quantile of staleness age, over stale reads only."""
+    return quantile(staleness_ages(operations), q)
 
 
 def staleness_ages(operations):
@@ -94,18 +94,18 @@ def staleness_ages(operations):
 
 
 def violations(guarantee, operations):
-    """The share of the answered reads that violate a session guarantee."""
+    """Returns the fraction of successful reads that violated the session guarantee."""
     return mean(guarantee in read.violated for read in answered_reads(operations))
 
 
 def availability(operations):
-    """The share of the operations that were answered in time."""
+    """Returns the fraction of operations that succeeded before their timeout."""
     return mean(operation.answered for operation in operations)
 
 
-def latency(kind, share, operations):
-    """A quantile of the latency of answered reads or writes."""
-    return quantile(latencies(kind, operations), share)
+def latency(kind, q, operations):
+    """Returns the `q`-quantile of latency for successful operations of the given kind."""
+    return quantile(latencies(kind, operations), q)
 
 
 def latencies(kind, operations):

@@ -1,4 +1,4 @@
-"""A client for MongoDB: commands as OP_MSG, and as much of BSON as their answers need."""
+"""A minimal MongoDB client: OP_MSG framing, and just enough BSON for the testbed's commands."""
 
 import io
 import struct
@@ -6,11 +6,10 @@ import struct
 from .connections import Connections
 
 OP_MSG = 2013
-# Length, number of the message, number of the message that it answers, operation, flags, kind of
-# the only section.
+# messageLength, requestID, responseTo, opCode, flagBits, and the single section's kind byte.
 HEADER = struct.Struct("<iiiiIB")
 
-# The types of BSON.
+# BSON type tags.
 DOUBLE = 1
 STRING = 2
 DOCUMENT = 3
@@ -23,7 +22,7 @@ NULL = 10
 INT32 = 16
 TIMESTAMP = 17
 INT64 = 18
-# The formats of the types that have a fixed size.
+# `struct` formats for the fixed-size types.
 FORMATS = {
     DOUBLE: "<d",
     OBJECT_ID: "12s",
@@ -41,22 +40,22 @@ class MongoError(Exception):
 
 class Mongo(Connections):
     async def command(self, database, **command):
-        """Sends a command, whose name is the first keyword. Returns its answer."""
+        """Runs a command and returns the response. The first keyword argument names the command."""
         body = encode({**command, "$db": database})
         async with self.connection() as (reader, writer):
             writer.write(HEADER.pack(HEADER.size + len(body), 0, 0, OP_MSG, 0, 0) + body)
             length, *_ = HEADER.unpack(await reader.readexactly(HEADER.size))
-            answer = decode(io.BytesIO(await reader.readexactly(length - HEADER.size)))
+            response = decode(io.BytesIO(await reader.readexactly(length - HEADER.size)))
 
-        if not answer["ok"]:
-            raise MongoError(answer["errmsg"])
-        if "writeConcernError" in answer:
-            raise MongoError(answer["writeConcernError"]["errmsg"])
-        return answer
+        if not response["ok"]:
+            raise MongoError(response["errmsg"])
+        if "writeConcernError" in response:
+            raise MongoError(response["writeConcernError"]["errmsg"])
+        return response
 
 
 def encode(document):
-    """A dictionary as BSON."""
+    """Serializes a dict to BSON."""
     body = b""
     for name, value in document.items():
         kind, data = encode_value(value)
@@ -65,7 +64,7 @@ def encode(document):
 
 
 def encode_value(value):
-    """The type and the bytes of a value."""
+    """Returns the BSON type tag and encoded bytes for `value`."""
     match value:
         case bool():
             return BOOLEAN, struct.pack(FORMATS[BOOLEAN], value)
@@ -82,8 +81,8 @@ def encode_value(value):
 
 
 def decode(stream):
-    """The next document of a stream of BSON, as a dictionary."""
-    read(stream, "<i")  # its length
+    """Parses the next BSON document in `stream` into a dict."""
+    read(stream, "<i")  # Skip the length prefix.
     document = {}
     while kind := read(stream, "B"):
         name = decode_name(stream)
@@ -92,7 +91,7 @@ def decode(stream):
 
 
 def decode_name(stream):
-    """A text that ends with a zero."""
+    """Reads a NUL-terminated field name."""
     name = b""
     while (byte := read(stream, "c")) != b"\0":
         name += byte
@@ -109,7 +108,7 @@ def decode_value(kind, stream):
     if kind == ARRAY:
         return list(decode(stream).values())
     if kind == BINARY:
-        # The length does not count the first byte, which is a subtype.
+        # A subtype byte precedes the data and isn't included in the length.
         return stream.read(read(stream, "<i") + 1)[1:]
     if kind == NULL:
         return None
@@ -117,6 +116,6 @@ def decode_value(kind, stream):
 
 
 def read(stream, layout):
-    """The next value of a stream, by a format of `struct`."""
+    """Unpacks one value from `stream` using the `struct` format `layout`."""
     [value] = struct.unpack(layout, stream.read(struct.calcsize(layout)))
     return value

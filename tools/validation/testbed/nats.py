@@ -1,4 +1,4 @@
-"""A client for NATS."""
+"""A minimal NATS request-reply client."""
 
 import itertools
 import json
@@ -19,7 +19,7 @@ class Nats(Connections):
         return reader, writer
 
     async def request(self, subject, body=b""):
-        """Sends a request. Returns the headers and the body of the answer, as bytes."""
+        """Sends a request and returns the response's raw headers and body."""
         async with self.connection() as (reader, writer):
             writer.write(f"PUB {subject} {writer.inbox} {len(body)}\r\n".encode() + body + b"\r\n")
             while True:

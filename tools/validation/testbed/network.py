@@ -1,4 +1,4 @@
-"""The network of a scenario: the delay of each message, and what faults do to it."""
+"""Emulates a scenario's network, so real processes see the modeled delays and message loss."""
 
 import random
 import typing
@@ -7,24 +7,24 @@ from .distributions import sampler
 from .scenarios import faults_of, period
 from .units import names, seconds, share
 
-# Legs of an exchange that go back to the location that asked.
-ANSWERS = {"response", "read_response", "write_ack"}
+# Legs that travel from the responder back to the requester.
+RESPONSE_LEGS = {"response", "read_response", "write_ack"}
 
 
-# Faults that lose all messages that they affect.
+# Fault kinds that drop every affected message.
 TOTAL_LOSS = {"link-down", "partition", "site-down"}
 
 
 class Link(typing.NamedTuple):
-    ends: dict  # the optional keys `from` and `to`
-    samplers: dict  # by leg
+    ends: dict  # endpoint filters `from` and `to`, both optional
+    samplers: dict  # leg name -> delay sampler
 
 
 class Network:
-    """Draws the delays of messages.
+    """Samples message delays.
 
-    All times are in seconds since the start of the trial. Before it, messages take no time, so that
-    stores can be set up quickly.
+    Times are in seconds from the trial start. Messages sent before the trial have zero delay, which
+    keeps store initialization fast.
     """
 
     def __init__(self, scenario, seed):
@@ -38,7 +38,7 @@ class Network:
         self.one_way = seconds(rtt.get("constant", "0s")) / 2
         self.jitter = sampler(network.get("jitter", "0s"))
 
-        # Later links override earlier ones, and all override `network.legs`.
+        # Order by precedence: the last link wins, and `network.legs` is the fallback.
         self.links = []
         for table in reversed([{"legs": network.get("legs", {})}, *network.get("link", [])]):
             samplers = {leg: sampler(distribution) for leg, distribution in table["legs"].items()}
@@ -48,13 +48,13 @@ class Network:
         self.random = random.Random(seed)
 
     def delay(self, asking, answering, leg, now):
-        """The delay of one message of an exchange between two locations; `None` if it is lost."""
+        """Samples the delay for one leg of an exchange. Returns `None` if a fault drops it."""
         if now < 0:
             return 0.0
 
         delay = self.delay_without_faults(asking, answering, leg)
         extra = 0.0
-        sender, receiver = (answering, asking) if leg in ANSWERS else (asking, answering)
+        sender, receiver = (answering, asking) if leg in RESPONSE_LEGS else (asking, answering)
         for fault in self.faults:
             if fault.affects(sender, receiver, now):
                 if self.random.random() < fault.loss:
@@ -70,7 +70,7 @@ class Network:
 
 
 class LinkFault:
-    """What a fault does to messages between locations."""
+    """The loss and extra delay that a fault imposes on messages."""
 
     def __init__(self, fault):
         [(self.kind, self.what)] = fault["what"].items()
@@ -80,7 +80,7 @@ class LinkFault:
         self.added = seconds(self.what.get("added", "0s"))
 
     def affects(self, sender, receiver, now):
-        """Whether the fault applies to a message that is sent now."""
+        """Returns whether this fault applies to a message sent at time `now`."""
         if not self.start <= now < self.end:
             return False
 
@@ -98,6 +98,8 @@ class LinkFault:
         return False
 
 
-def connects(link, start, end):
-    """Whether a table with the optional keys `from` and `to` applies to two locations."""
-    return start in names(link.get("from", start)) and end in names(link.get("to", end))
+def connects(link, source, destination):
+    """Returns whether the route matches `link`. A missing `from` or `to` matches any location."""
+    return source in names(link.get("from", source)) and destination in names(
+        link.get("to", destination)
+    )

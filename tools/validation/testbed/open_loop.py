@@ -14,7 +14,7 @@ QUANTILE_LEVELS = [step / 50 for step in range(50)] + [0.99, 0.995, 0.998, 0.999
 
 
 class Request(typing.NamedTuple):
-    """Times in seconds. `start` counts from the start of the load."""
+    """A completed request. Times are in seconds, and `start` is relative to the load's start."""
 
     start: float
     latency: float

@@ -1,9 +1,10 @@
-"""Operations of clients, how stale their reads were, and which session guarantees they violated.
+"""Checks a trial's operation log for stale reads and session guarantee violations.
 
-A read is stale if a newer version of its key had committed when it began. The age of staleness is
-the time since the first of the missed commits. A read violates a session guarantee if its client
-had written (or read) a newer version, and had the answer when the read began. These are edgelag's
-definitions; see docs/src/model/statistics.md and sessions.md.
+A read is stale if a newer version of its key had committed by the time it started. Staleness age is
+measured from the earliest missed commit: if v1 commits at 1 s and v2 at 2 s, a read of v0 at 10 s
+is 9 s stale. A read violates a session guarantee if, when it started, the same client had already
+finished writing (or reading) a newer version. These definitions match edgelag's. See
+docs/src/model/statistics.md and sessions.md.
 """
 
 import bisect
@@ -11,24 +12,24 @@ import collections
 import dataclasses
 import typing
 
-# Session guarantees, and the earlier operations of a client that they are about.
+# Maps each session guarantee to the kind of earlier operation that constrains a read.
 GUARANTEES = {"read_your_writes": "write", "monotonic_reads": "read"}
 
 
 @dataclasses.dataclass(slots=True)
 class Operation:
-    """One operation. Times are in seconds since the start of the trial."""
+    """A client's read or write. Times are in seconds from the trial start."""
 
     client: str  # POPULATION/LOCATION/USER
     kind: str  # "read" or "write"
     key: int
     start: float
-    end: float | None = None  # when the client had the answer or an error
-    answered: bool = False  # with a result, in time
-    version: int | None = None  # position in the store's order of writes of the key
-    committed: float | None = None  # of a write, also if its client did not wait for the answer
-    overdue: float | None = None  # of a stale read: the age of staleness
-    violated: frozenset = frozenset()  # the `GUARANTEES` that a read violates
+    end: float | None = None  # when the client received a response or an error
+    answered: bool = False  # whether the operation succeeded before its timeout
+    version: int | None = None  # position in the store's per-key write order
+    committed: float | None = None  # a write's commit time, even if the client gave up
+    overdue: float | None = None  # staleness age, for stale reads only
+    violated: frozenset = frozenset()  # the `GUARANTEES` that this read violated
     error: str | None = None
 
     @property
@@ -37,7 +38,7 @@ class Operation:
 
 
 def is_stale(operation):
-    """Whether a read is stale; `None` for operations that cannot be."""
+    """Returns whether a read was stale, or `None` for writes and failed reads."""
     if not operation.is_answered_read:
         return None
     return operation.overdue is not None
@@ -53,16 +54,16 @@ class Commit(typing.NamedTuple):
 
 
 class Log:
-    """A trial's operations by start time, with `overdue` and `violated` of each read.
+    """A trial's operations, sorted by start time. Construction fills in `overdue` and `violated`.
 
-    `lost_writes` is the share of the committed writes that the store has lost, if that is known.
+    `lost_writes` is the fraction of committed writes that the store lost, or `None` if unknown.
     """
 
     def __init__(self, operations, lost_writes=None):
         self.lost_writes = lost_writes
         self.operations = sorted(operations, key=lambda operation: operation.start)
 
-        # By key, in order of time.
+        # Maps each key to its commits in time order.
         self.commits = {}
         for write in self.operations:
             if write.committed is not None:
@@ -75,25 +76,25 @@ class Log:
         self.check_sessions()
 
     def check_staleness(self):
-        """Sets `overdue` of each read."""
+        """Records each stale read's staleness age in `overdue`."""
         first_commits = {key: FirstCommits(commits) for key, commits in self.commits.items()}
         for read in self.operations:
             if read.is_answered_read and read.key in first_commits:
-                missed = first_commits[read.key].newer_than(read.version)
-                read.overdue = read.start - missed if missed <= read.start else None
+                missed_at = first_commits[read.key].newer_than(read.version)
+                read.overdue = read.start - missed_at if missed_at <= read.start else None
 
     def check_sessions(self):
-        """Sets `violated` of each read."""
+        """Records each read's session guarantee violations in `violated`."""
         answered = [operation for operation in self.operations if operation.answered]
         pending = collections.deque(sorted(answered, key=lambda operation: operation.end))
-        # By client, key and kind: the newest version in the answers so far.
+        # Maps (client, key, kind) to the highest version among operations completed so far.
         newest = {}
 
         for read in self.operations:
             while pending and pending[0].end <= read.start:
                 earlier = pending.popleft()
-                seen = (earlier.client, earlier.key, earlier.kind)
-                newest[seen] = max(newest.get(seen, 0), earlier.version)
+                session_key = (earlier.client, earlier.key, earlier.kind)
+                newest[session_key] = max(newest.get(session_key, 0), earlier.version)
 
             if read.is_answered_read:
                 read.violated = frozenset(
@@ -103,13 +104,13 @@ class Log:
                 )
 
     def since(self, time):
-        """The operations that start at a time or later."""
+        """Returns the operations that start at or after `time`."""
         return [operation for operation in self.operations if operation.start >= time]
 
     def commits_before(self, read, window):
-        """The commits of the key of a read in a time before its start.
+        """Returns the commits to `read.key` in the `window` seconds before the read started.
 
-        Each is the time since the commit, and the version.
+        Each entry is (seconds since the commit, version).
         """
         commits = self.commits.get(read.key, [])
         first = bisect.bisect_left(commits, read.start - window, key=lambda commit: commit.time)
@@ -118,18 +119,18 @@ class Log:
 
 
 class FirstCommits:
-    """For each version of a key, the first commit of a newer one."""
+    """An index for looking up when a version of one key was first superseded."""
 
     def __init__(self, commits):
         by_version = sorted(commits, key=lambda commit: commit.version)
         self.versions = [commit.version for commit in by_version]
 
-        # For each position, the earliest commit from there on. A newer version can commit first.
+        # Versions can commit out of order, so store the suffix minimum of the commit times.
         self.first = [float("inf")]
         for commit in reversed(by_version):
             self.first.append(min(commit.time, self.first[-1]))
         self.first.reverse()
 
     def newer_than(self, version):
-        """The time of the first commit of a newer version; infinite if there is none."""
+        """Returns when a version newer than `version` first committed, or infinity if none did."""
         return self.first[bisect.bisect_right(self.versions, version)]

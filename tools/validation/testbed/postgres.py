@@ -1,11 +1,11 @@
-"""A client for PostgreSQL."""
+"""A minimal PostgreSQL client that speaks the simple query protocol."""
 
 import struct
 
 from .connections import Connections
 
 PROTOCOL_VERSION = 3 << 16
-# The kinds of messages.
+# Message type bytes.
 QUERY = b"Q"
 ROW = b"D"
 ERROR = b"E"
@@ -17,9 +17,9 @@ class PostgresError(Exception):
 
 
 class Postgres(Connections):
-    """Connects as the user `postgres`, without a password.
+    """A connection pool that logs in as `postgres` with no password.
 
-    `settings` apply to these connections only.
+    `settings` are session parameters, so they don't affect other clients.
     """
 
     def __init__(self, port, **settings):
@@ -45,15 +45,12 @@ class Postgres(Connections):
 
 
 def with_length(body):
-    """The body of a message after its length, which counts its own four bytes."""
+    """Prepends the 4-byte length prefix, which includes its own size."""
     return struct.pack("!i", 4 + len(body)) + body
 
 
 async def read_rows(reader):
-    """Reads messages until the server is ready for the next statement.
-
-    Returns the rows among them.
-    """
+    """Reads messages up to ReadyForQuery and returns the data rows."""
     rows = []
     while True:
         kind, length = struct.unpack("!ci", await reader.readexactly(5))
@@ -67,7 +64,7 @@ async def read_rows(reader):
 
 
 def values(row):
-    """The values of a row; `None` for NULL."""
+    """Yields each column in a DataRow message as text, or `None` for NULL."""
     position = 2
     while position < len(row):
         [length] = struct.unpack_from("!i", row, position)

@@ -1,4 +1,4 @@
-"""What edgelag predicts: the operations of simulated trials, in the form of measured ones."""
+"""Runs edgelag and converts its output to the testbed's types, for comparison with measurements."""
 
 import csv
 import pathlib
@@ -12,30 +12,30 @@ from .traffic import CacheMetric
 
 
 def trials(edgelag, scenario, settings, count):
-    """Simulates the trials of a scenario. `settings` override its values."""
+    """Simulates `count` trials and returns their logs. `settings` override scenario values."""
     settings = {**settings, "trials": count}
     logs = [trial(edgelag, scenario, settings, number) for number in range(count)]
     if promotes(scenarios.load(scenario)):
-        for log, share in zip(logs, lost_writes(edgelag, scenario, settings), strict=True):
-            log.lost_writes = share
+        for log, fraction in zip(logs, lost_writes(edgelag, scenario, settings), strict=True):
+            log.lost_writes = fraction
     return logs
 
 
 def lost_writes(edgelag, scenario, settings):
-    """The share of lost writes in each trial.
+    """Returns the fraction of committed writes lost in each trial.
 
-    This is edgelag's own metric: exported operations do not show it.
+    The exported history doesn't reveal lost writes, so this relies on edgelag's own metric.
     """
-    shares = []
+    fractions = []
     for row in each_trial(edgelag, scenario, settings):
         if row["metric"] == "lost_writes" and row["phase"] == "*":
-            # With a scheduled fault, the value is a count, and `n` is the number of commits.
-            shares.append(float(row["value"]) / int(row["n"]))
-    return shares
+            # For a scheduled fault, `value` counts lost writes and `n` counts commits.
+            fractions.append(float(row["value"]) / int(row["n"]))
+    return fractions
 
 
 def traffic(edgelag, scenario, settings, count):
-    """Returns edgelag's value of each `CacheMetric`, for each trial."""
+    """Returns one dict per trial that maps each `CacheMetric` to its predicted value."""
     rows = [[] for _ in range(count)]
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
         if row["location"] == "*" and row["value"]:
@@ -68,51 +68,56 @@ def cache_metrics(rows):
 
 
 def flows(edgelag, scenario, settings, count):
-    """edgelag's value in each trial, by client with steps, and then by metric and statistic."""
+    """Returns predicted flow metrics as `{client: {(metric, statistic): per-trial values}}`."""
     by_client = {}
     for row in each_trial(edgelag, scenario, {**settings, "trials": count}):
         table, _, client = row["namespace"].partition(".")
         is_total = row["location"] == "*" and row["phase"] == "*"
         if table == "client" and is_total and row["value"]:
-            of_client = by_client.setdefault(client, {})
-            values = of_client.setdefault((row["metric"], row["stat"]), [])
+            client_metrics = by_client.setdefault(client, {})
+            values = client_metrics.setdefault((row["metric"], row["stat"]), [])
             values.append(float(row["value"]))
     return by_client
 
 
 def each_trial(edgelag, scenario, settings):
-    """The rows of edgelag's table with the values of each trial."""
-    with tempfile.TemporaryDirectory() as folder:
-        command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", folder]
+    """Runs `edgelag run --each-trial` and returns the rows of trials.csv."""
+    with tempfile.TemporaryDirectory() as directory:
+        command = [edgelag, "run", scenario, "--each-trial", "--quiet", "--out", directory]
         subprocess.run([*command, *overrides(settings)], check=True)
-        return list(csv.DictReader(pathlib.Path(folder, "trials.csv").read_text().splitlines()))
+        return list(csv.DictReader(pathlib.Path(directory, "trials.csv").read_text().splitlines()))
 
 
 def trial(edgelag, scenario, settings, number):
-    """The operations of one trial.
+    """Simulates one trial and returns its `Log`.
 
-    edgelag exports the ends of writes either as answers or as commits, in the same order, so two
-    exports together have both.
+    An export gives a write's response time or its commit time, but not both. Row order is the same
+    either way, so this exports twice and zips the results.
     """
-    answers = export(edgelag, scenario, settings, number, "return")
+    responses = export(edgelag, scenario, settings, number, "return")
     commits = export(edgelag, scenario, settings, number, "commit")
-    attempts = [operation(answer, commit) for answer, commit in zip(answers, commits, strict=True)]
+    attempts = [
+        parse_operation(response, commit)
+        for response, commit in zip(responses, commits, strict=True)
+    ]
 
-    clients = scenarios.as_written(scenario)["client"]
-    in_parts = {name for name, client in clients.items() if client.keys() & {"retries", "updates"}}
-    return Log(joined(attempts, in_parts))
+    clients = scenarios.load_raw(scenario)["client"]
+    multi_attempt = {
+        name for name, client in clients.items() if client.keys() & {"retries", "updates"}
+    }
+    return Log(merge_attempts(attempts, multi_attempt))
 
 
-def joined(attempts, in_parts):
-    """The operations to which attempts belong: the last attempt, with the start of the first.
+def merge_attempts(attempts, multi_attempt):
+    """Collapses each operation into its last attempt, backdated to the first attempt's start.
 
-    edgelag exports each attempt by itself, and so the get and the put of an update. The populations
-    `in_parts` have no sessions, so each of their clients has one operation.
+    edgelag exports a row per attempt, and separate rows for an update's get and put. Populations in
+    `multi_attempt` have no sessions, so a client ID identifies a single operation.
     """
     operations = {}
     for number, attempt in enumerate(sorted(attempts, key=lambda attempt: attempt.start)):
         population = attempt.client.partition("/")[0]
-        identity = attempt.client if population in in_parts else number
+        identity = attempt.client if population in multi_attempt else number
         if identity in operations:
             attempt.start = operations[identity].start
         operations[identity] = attempt
@@ -120,7 +125,7 @@ def joined(attempts, in_parts):
 
 
 def export(edgelag, scenario, settings, number, write_end, *options):
-    """The rows of the history of one trial."""
+    """Exports one trial's history and returns its CSV rows."""
     command = [edgelag, "history", "export", scenario, f"--trial={number}"]
     command += [f"--write-end={write_end}", *options, *overrides(settings)]
     history = subprocess.check_output(command, text=True)
@@ -128,21 +133,21 @@ def export(edgelag, scenario, settings, number, write_end, *options):
 
 
 def overrides(settings):
-    """The options of edgelag that change these settings."""
+    """Formats `settings` as `--set` flags."""
     return [f"--set={key}={value}" for key, value in settings.items()]
 
 
-def operation(answer, commit):
-    """One line of both exports as an operation."""
-    has_version = answer["version"] != ""
-    kind = "read" if answer["op"] == "read" else "write"
+def parse_operation(response, commit):
+    """Builds an `Operation` from matching rows in the response and commit exports."""
+    has_version = response["version"] != ""
+    kind = "read" if response["op"] == "read" else "write"
     return Operation(
-        client=answer["client"],
+        client=response["client"],
         kind=kind,
-        key=int(answer["key"].split("/")[1]),
-        start=int(answer["start_ns"]) / 1e9,
-        end=int(answer["end_ns"]) / 1e9 if answer["end_ns"] else None,
-        answered=answer["ok"] == "ok",
-        version=int(answer["version"]) if has_version else None,
+        key=int(response["key"].split("/")[1]),
+        start=int(response["start_ns"]) / 1e9,
+        end=int(response["end_ns"]) / 1e9 if response["end_ns"] else None,
+        answered=response["ok"] == "ok",
+        version=int(response["version"]) if has_version else None,
         committed=int(commit["end_ns"]) / 1e9 if kind == "write" and commit["ok"] == "ok" else None,
     )

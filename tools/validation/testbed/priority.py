@@ -1,4 +1,4 @@
-"""Precise timers, also while other programs use the machine."""
+"""Raises scheduling priority to keep timers accurate on a busy machine."""
 
 import contextlib
 import ctypes
@@ -6,21 +6,21 @@ import os
 import resource
 
 PR_SET_TIMERSLACK = 29
-# A program that runs longer than this without waiting for anything is killed, so that it cannot
-# block the machine.
+# The kernel kills a real-time process that runs this long without blocking, so a busy loop can't
+# lock up the machine.
 MAX_SECONDS_WITHOUT_WAITING = 5
 NICENESS = -15
-# Real-time priorities. Stores wait for clients and relays, because late timers would change the
-# measured times.
+# Real-time priorities. Clients and relays preempt stores, because a late timer would skew the
+# measurement.
 STORES = 1
 TIMERS = 2
 
 
 @contextlib.contextmanager
 def precise_timers():
-    """Gives this process, and those that it starts meanwhile, the best priority that it may have.
+    """Raises this process's priority as far as permitted. New child processes inherit it.
 
-    Yields the name of this priority.
+    Yields a description of the resulting priority.
     """
     ctypes.CDLL(None).prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0)
     niceness = os.getpriority(os.PRIO_PROCESS, 0)
@@ -36,7 +36,7 @@ def precise_timers():
 
 
 def raise_priority():
-    """Tries real-time priority, then a lower niceness. Returns the name of what it got."""
+    """Requests real-time scheduling, falling back to a lower nice value. Describes the outcome."""
     with contextlib.suppress(PermissionError):
         _, hard_limit = resource.getrlimit(resource.RLIMIT_RTTIME)
         microseconds = MAX_SECONDS_WITHOUT_WAITING * 1_000_000
@@ -52,6 +52,6 @@ def raise_priority():
 
 
 def set_real_time(priority):
-    """Changes the priority of this process if it has real-time priority."""
+    """Sets this process's real-time priority. Does nothing under normal scheduling."""
     if os.sched_getscheduler(0) == os.SCHED_RR:
         os.sched_setparam(0, os.sched_param(priority))

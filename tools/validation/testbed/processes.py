@@ -1,6 +1,6 @@
-"""The processes of a setup.
+"""Supervises a setup's child processes.
 
-When the testbed ends, for whatever reason, they end too, and their files go.
+No matter how the testbed exits, the children are stopped and their files are removed.
 """
 
 import ctypes
@@ -21,10 +21,10 @@ import typing
 from . import callers, clock, priority
 
 PR_SET_PDEATHSIG = 1
-SECONDS_TO_START = 20
-SECONDS_TO_STOP = 5
-# Waits until the testbed has closed the pipe or has died, and then removes its folder.
-REMOVE_FOLDER = 'cat >/dev/null; for _ in 1 2 3 4 5; do rm -rf -- "$0" && exit; sleep 1; done'
+START_TIMEOUT_SECONDS = 20
+STOP_TIMEOUT_SECONDS = 5
+# Removes the temp directory once stdin hits EOF, which happens even if the testbed is killed.
+CLEANUP_SCRIPT = 'cat >/dev/null; for _ in 1 2 3 4 5; do rm -rf -- "$0" && exit; sleep 1; done'
 PACKAGE_PARENT = pathlib.Path(__file__).resolve().parent.parent
 
 
@@ -32,8 +32,8 @@ class MissingProgram(Exception):
     pass
 
 
-def substitute(user):
-    """The user for a program that refuses to run as root; `None` unless the testbed is root."""
+def unprivileged_user(user):
+    """Returns `user` if the testbed is root, else `None`. Some servers won't run as root."""
     if user is None or os.geteuid() != 0:
         return None
     try:
@@ -45,19 +45,16 @@ def substitute(user):
 
 @dataclasses.dataclass
 class Program:
-    """A running program. `launch` starts it, again after a fault."""
+    """A supervised process. `launch` respawns it after a fault."""
 
     launch: typing.Callable
-    stop: int  # the signal that ends it
-    at: str | None  # its location
+    stop: int  # shutdown signal
+    at: str | None  # location
     process: subprocess.Popen
 
 
 class Processes:
-    """Starts programs on the loopback interface, with a folder for their files.
-
-    Use it in a `with` statement.
-    """
+    """A context manager that runs servers on loopback and owns their temp directory."""
 
     def __init__(self, scenario, seed=1):
         self.scenario = scenario
@@ -67,13 +64,13 @@ class Processes:
         self.ports = set()
 
     def __enter__(self):
-        # Files in memory: a busy disk would delay the stores.
-        memory = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="edgelag-validation-", dir=memory))
+        # Prefer tmpfs, so disk contention doesn't slow the stores down.
+        tmpfs = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="edgelag-validation-", dir=tmpfs))
         self.folder.chmod(0o755)
 
         self.remover = subprocess.Popen(
-            ["sh", "-c", REMOVE_FOLDER, self.folder], stdin=subprocess.PIPE, start_new_session=True
+            ["sh", "-c", CLEANUP_SCRIPT, self.folder], stdin=subprocess.PIPE, start_new_session=True
         )
         return self
 
@@ -84,7 +81,7 @@ class Processes:
             relay.stdin.close()
             relay.stdout.close()
 
-        deadline = time.monotonic() + SECONDS_TO_STOP
+        deadline = time.monotonic() + STOP_TIMEOUT_SECONDS
         for program in reversed(self.programs):
             try:
                 program.process.wait(max(deadline - time.monotonic(), 0.1))
@@ -96,28 +93,28 @@ class Processes:
         self.remover.wait()
 
     def free_port(self):
-        """A port of the loopback interface that is free, and was not handed out before."""
+        """Returns a free loopback port, never the same one twice."""
         while True:
-            with socket.socket() as free:
-                free.bind(("127.0.0.1", 0))
-                port = free.getsockname()[1]
+            with socket.socket() as probe:
+                probe.bind(("127.0.0.1", 0))
+                port = probe.getsockname()[1]
             if port not in self.ports:
                 self.ports.add(port)
                 return port
 
     def subfolder(self, name, user=None):
-        """Creates a folder for the files of one process, which may run as another user."""
-        folder = self.folder / name
-        folder.mkdir(mode=0o700)
-        if substitute(user):
-            shutil.chown(folder, user)
-        return folder
+        """Creates a private directory for one process, owned by `user` if the testbed is root."""
+        directory = self.folder / name
+        directory.mkdir(mode=0o700)
+        if unprivileged_user(user):
+            shutil.chown(directory, user)
+        return directory
 
     def start(self, name, *command, port=None, at=None, user=None, stop=signal.SIGTERM, **options):
-        """Starts a program and waits until it listens on `port`.
+        """Spawns a process and, if `port` is given, waits until it accepts connections.
 
-        Its output goes to the file NAME.log. `at` is its location, whose faults end it; `stop` is
-        the signal that ends it at last. `options` are those of `subprocess.Popen`.
+        Output goes to NAME.log. An outage at location `at` kills the process. `stop` is the
+        shutdown signal, and `options` are passed to `subprocess.Popen`.
         """
 
         def prepare():
@@ -129,7 +126,7 @@ class Processes:
                 streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
                 return subprocess.Popen(
                     [str(part) for part in command],
-                    user=substitute(user),
+                    user=unprivileged_user(user),
                     start_new_session=True,
                     preexec_fn=prepare,
                     env={**os.environ, callers.LOCATION: at or ""},
@@ -147,11 +144,11 @@ class Processes:
         return process
 
     def run(self, *command, user=None):
-        """Runs a program to its end. Returns its output."""
+        """Runs a command to completion and returns its combined stdout and stderr."""
         try:
-            done = subprocess.run(
+            result = subprocess.run(
                 [str(part) for part in command],
-                user=substitute(user),
+                user=unprivileged_user(user),
                 cwd=self.folder,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
@@ -161,25 +158,25 @@ class Processes:
         except FileNotFoundError:
             raise MissingProgram(f"{command[0]} is not installed") from None
 
-        if done.returncode:
-            raise RuntimeError(f"{command[0]} failed:\n{done.stdout[-2000:]}")
-        return done.stdout
+        if result.returncode:
+            raise RuntimeError(f"{command[0]} failed:\n{result.stdout[-2000:]}")
+        return result.stdout
 
     def fail(self, locations):
-        """Kills the programs at some locations, like a power failure."""
+        """Kills every process at `locations` to emulate a power failure."""
         for program in self.programs:
             if program.at in locations:
                 program.process.kill()
                 program.process.wait()
 
     def restore(self, locations):
-        """Starts the programs at some locations again. Does not wait until they are ready."""
+        """Restarts the processes at `locations` without waiting for them to be ready."""
         for program in self.programs:
             if program.at in locations:
                 program.process = program.launch()
 
     def wait_for_port(self, name, process, port):
-        deadline = time.monotonic() + SECONDS_TO_START
+        deadline = time.monotonic() + START_TIMEOUT_SECONDS
         while time.monotonic() < deadline and process.poll() is None:
             try:
                 socket.create_connection(("127.0.0.1", port), 1).close()
@@ -191,37 +188,34 @@ class Processes:
         raise RuntimeError(f"{name} does not listen on port {port}:\n{output[-2000:]}")
 
     def relay(self, asking, answering, port, sends="request", receives="response"):
-        """Puts a relay in front of `port`, and returns the port to connect to.
+        """Starts a delay-injecting relay in front of `port` and returns the relay's port.
 
-        The relay is for exchanges that `asking` starts and `answering` answers. `asking` is
-        `anybody` if programs at several locations connect. `sends` and `receives` are the legs of
-        the exchanges that the connecting program sends and receives.
+        `asking` and `answering` are the requester's and responder's locations. Pass "anybody" for
+        `asking` if processes connect from several locations. `sends` and `receives` name the
+        outbound and inbound legs, as seen by the connecting process.
         """
-        own_port = self.free_port()
+        relay_port = self.free_port()
         seed = f"{self.seed}/{len(self.relays)}"
-        arguments = [self.scenario, seed, asking, answering, sends, receives, own_port, port]
+        arguments = [self.scenario, seed, asking, answering, sends, receives, relay_port, port]
         process = self.start(
-            f"relay-{asking}-{answering}-{own_port}",
+            f"relay-{asking}-{answering}-{relay_port}",
             *(sys.executable, "-m", "testbed.relay", *arguments),
-            port=own_port,
+            port=relay_port,
             cwd=PACKAGE_PARENT,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
         )
         self.relays.append(process)
-        return own_port
+        return relay_port
 
     def start_delays(self, start):
-        """Starts the delays of the relays.
-
-        `start` is the time of the monotonic clock at which the trial starts.
-        """
+        """Enables relay delays. `start` is the trial's start time on the monotonic clock."""
         for relay in self.relays:
             relay.stdin.write(f"{start!r}\n".encode())
             relay.stdin.flush()
 
     def relay_lateness(self):
-        """Ends the relays. Returns the worst `Quantiles` of their timers; `None` without relays."""
+        """Stops the relays and returns their worst timer lateness `Quantiles`, if any."""
         lateness = []
         for relay in self.relays:
             output, _ = relay.communicate()

@@ -1,4 +1,4 @@
-"""A client for Redis, and the start of a server."""
+"""A minimal Redis client and server launcher."""
 
 from .connections import Connections
 
@@ -9,26 +9,26 @@ class RedisError(Exception):
 
 class Redis(Connections):
     async def command(self, *parts):
-        """Sends a command and returns the answer: bytes, a number, a list or `None`."""
-        [answer] = await self.commands(parts)
-        return answer
+        """Sends a command and returns the response as bytes, an int, a list, or `None`."""
+        [response] = await self.commands(parts)
+        return response
 
     async def commands(self, *commands):
-        """Sends commands together, over one connection. Returns their answers."""
+        """Pipelines `commands` on one connection and returns their responses."""
         async with self.connection() as (reader, writer):
             writer.write(b"".join(map(encode, commands)))
-            answers = [await read_answer(reader) for _ in commands]
+            responses = [await read_response(reader) for _ in commands]
 
-        for answer in answers:
-            if isinstance(answer, RedisError):
-                raise answer
-        return answers
+        for response in responses:
+            if isinstance(response, RedisError):
+                raise response
+        return responses
 
 
 def start_server(processes, name, *options, port=None, at=None):
-    """Starts a server that takes no snapshots, and returns its client.
+    """Starts redis-server with snapshots disabled and returns a client for it.
 
-    `at` is the location whose faults end it.
+    An outage at location `at` kills the server.
     """
     port = port or processes.free_port()
     command = ["redis-server", "--bind", "127.0.0.1", "--port", port]
@@ -38,7 +38,7 @@ def start_server(processes, name, *options, port=None, at=None):
 
 
 def encode(command):
-    """A command as an array of bulk strings."""
+    """Encodes a command as a RESP array of bulk strings."""
     encoded = b"*%d\r\n" % len(command)
     for part in command:
         text = str(part).encode()
@@ -46,8 +46,8 @@ def encode(command):
     return encoded
 
 
-async def read_answer(reader):
-    """The next answer. An error is returned, not raised, so that later answers are read, too."""
+async def read_response(reader):
+    """Parses one response. Returns errors instead of raising, so callers can drain a pipeline."""
     line = await reader.readuntil(b"\r\n")
     kind, text = line[:1], line[1:-2]
 
@@ -61,4 +61,4 @@ async def read_answer(reader):
         return None
     if kind == b"$":
         return (await reader.readexactly(int(text) + 2))[:-2]
-    return [await read_answer(reader) for _ in range(int(text))]
+    return [await read_response(reader) for _ in range(int(text))]

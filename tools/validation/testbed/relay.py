@@ -1,15 +1,16 @@
-"""A relay between two programs.
-
-It delays what they send to each other by the network of a scenario.
+"""A TCP proxy that injects a scenario's network delays between two real processes.
 
     python3 -m testbed.relay SCENARIO SEED ASKING ANSWERING SENDS RECEIVES LISTEN_PORT TARGET_PORT
 
-Connections to LISTEN_PORT continue to TARGET_PORT. The connecting program sends one leg of the
-exchanges between ASKING and ANSWERING, and receives the other one. If ASKING is `anybody`, it is
-the location of the connecting program. Each piece of data that arrives is a message with its own
-delay. Messages of a connection never overtake one another, as in TCP. The first line of standard
-input is the time of the system's monotonic clock at which the trial starts; until then there are no
-delays. At the end of standard input the relay prints how late it was and ends.
+The relay forwards LISTEN_PORT to TARGET_PORT. ASKING and ANSWERING are the requester's and
+responder's locations. If ASKING is `anybody`, the relay looks up the connecting process's location.
+SENDS and RECEIVES name that process's outbound and inbound legs.
+
+Each received chunk gets its own delay, but delivery stays in order per connection, so a slow chunk
+causes head-of-line blocking as in TCP.
+
+The first line on stdin gives the trial's start time on the monotonic clock. Nothing is delayed
+before then. At EOF, the relay prints its timer lateness and exits.
 """
 
 import asyncio
@@ -22,14 +23,14 @@ import sys
 from . import callers, clock, priority, scenarios
 from .network import Network
 
-# TCP sends lost data again after this time, then after twice as long each time (minimum on Linux).
+# The initial TCP retransmission timeout in seconds (Linux's minimum). It doubles after each loss.
 RETRANSMISSION_TIMEOUT = 0.2
-# The argument ASKING of a relay that several locations connect to.
+# The ASKING value for a relay that accepts connections from several locations.
 ANYBODY = "anybody"
 
 
 class Relay:
-    """The delays between the two ends, and how late messages were delivered."""
+    """State shared by all connections: the delay model and timer lateness statistics."""
 
     def __init__(self, scenario, seed, answering, receives, port):
         self.network = Network(scenario, seed)
@@ -40,9 +41,9 @@ class Relay:
         self.lateness = clock.Lateness()
 
     def transmit(self, asking, leg, departure):
-        """Sends a message, if necessary again and again.
+        """Models sending a message, retransmitting with exponential backoff until it gets through.
 
-        Returns when it left successfully, and when it arrives.
+        Returns the successful attempt's departure and arrival times.
         """
         if self.start is None:
             return departure, departure
@@ -57,7 +58,7 @@ class Relay:
 
 
 class Side(asyncio.Protocol):
-    """One side of a connection. Passes everything that it receives on to the other side."""
+    """One half of a proxied connection, which forwards incoming data to the other half."""
 
     def __init__(self, relay, leg, asking, other=None):
         self.relay = relay
@@ -72,7 +73,7 @@ class Side(asyncio.Protocol):
         self.transport = transport
 
     def data_received(self, data):
-        # A sender with Nagle's algorithm, such as Garage, would wait 40 ms for a delayed ACK.
+        # ACK immediately. Delayed ACKs stall senders using Nagle's algorithm (Garage) for 40 ms.
         connection = self.transport.get_extra_info("socket")
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
         self.deliver_later(self.other.transport.write, data)
@@ -82,27 +83,28 @@ class Side(asyncio.Protocol):
             self.deliver_later(self.other.transport.close)
 
     def deliver_later(self, action, *data):
-        """Sends a message after all earlier ones."""
+        """Schedules `action` to run after the network delay, preserving FIFO order."""
         earliest = max(clock.now(), self.last_departure)
         self.last_departure, arrival = self.relay.transmit(self.asking, self.leg, earliest)
-        # Times of delivery grow strictly, because the event loop does not keep the order of equal
-        # times.
+        # Keep delivery times strictly increasing, because asyncio may reorder timers that tie.
         self.last_delivery = max(arrival, math.nextafter(self.last_delivery, math.inf))
 
-        # Messages that wait for earlier ones arrive in bursts, which say nothing about the
-        # precision of timers.
-        planned = arrival if arrival == self.last_delivery else None
-        asyncio.get_running_loop().call_at(self.last_delivery, self.deliver, planned, action, *data)
+        # Don't record lateness for head-of-line-blocked messages. They arrive in bursts, so their
+        # lateness doesn't reflect timer accuracy.
+        deadline = arrival if arrival == self.last_delivery else None
+        asyncio.get_running_loop().call_at(
+            self.last_delivery, self.deliver, deadline, action, *data
+        )
 
-    def deliver(self, planned, action, *data):
-        if planned and self.relay.start is not None:
-            self.relay.lateness.record(planned)
+    def deliver(self, deadline, action, *data):
+        if deadline and self.relay.start is not None:
+            self.relay.lateness.record(deadline)
         if not self.other.transport.is_closing():
             action(*data)
 
 
 class Caller(Side):
-    """The side that opened the connection. Its messages wait until the other side is connected."""
+    """The client-facing half, which pauses reading until the upstream connection is open."""
 
     def connection_made(self, transport):
         super().connection_made(transport)
@@ -110,17 +112,17 @@ class Caller(Side):
         if self.asking == ANYBODY:
             _, port = transport.get_extra_info("peername")
             self.asking = callers.location(port, os.getppid())
-        # The event loop keeps only a weak reference to a task.
+        # Keep the task alive: the event loop holds only a weak reference.
         self.connecting = asyncio.create_task(self.connect())
 
     async def connect(self):
-        def answering_side():
+        def upstream_side():
             return Side(self.relay, self.relay.receives, self.asking, other=self)
 
         loop = asyncio.get_running_loop()
         try:
             _, self.other = await loop.create_connection(
-                answering_side, "127.0.0.1", self.relay.port
+                upstream_side, "127.0.0.1", self.relay.port
             )
             self.transport.resume_reading()
         except ConnectionError:
@@ -128,7 +130,7 @@ class Caller(Side):
 
 
 async def main(scenario, seed, asking, answering, sends, receives, port, target):
-    relay = Relay(scenarios.as_written(scenario), seed, answering, receives, int(target))
+    relay = Relay(scenarios.load_raw(scenario), seed, answering, receives, int(target))
     loop = asyncio.get_running_loop()
     await loop.create_server(lambda: Caller(relay, sends, asking), "127.0.0.1", int(port))
 

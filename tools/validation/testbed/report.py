@@ -1,4 +1,4 @@
-"""The tables of a comparison."""
+"""Renders predicted and measured results side by side, for the terminal and as CSV."""
 
 import csv
 import dataclasses
@@ -31,7 +31,7 @@ PACKAGES = [
 ]
 
 COLUMNS = ["metric", "unit", "predicted", "±", "measured", "±", "difference", "allowed", "verdict"]
-# From shares, seconds and rates to the units of the table.
+# Scale factors from base units (fractions, seconds, and rates) to display units.
 FACTORS = {"%": 100, "ms": 1000, "s": 1, "/s": 1, "per flow": 1, "requests": 1}
 CURVE_COLUMNS = ["curve", "source", "time_s", "share", "standard_error"]
 
@@ -40,8 +40,8 @@ CURVE_COLUMNS = ["curve", "source", "time_s", "share", "standard_error"]
 class Report:
     title: str
     rows: list
-    curves: list  # rows with the CURVE_COLUMNS
-    facts: dict  # what is needed to check the run and to repeat it
+    curves: list  # rows in CURVE_COLUMNS order
+    facts: dict  # metadata for auditing and reproducing the run
     was_disturbed: bool
 
     @property
@@ -62,14 +62,14 @@ class Report:
         for name, value in self.facts.items():
             print(f"{name}: {value}")
 
-    def write(self, folder):
-        folder.mkdir(parents=True, exist_ok=True)
-        write_csv(folder / "comparison.csv", self.table())
+    def write(self, directory):
+        directory.mkdir(parents=True, exist_ok=True)
+        write_csv(directory / "comparison.csv", self.table())
         if self.curves:
-            write_csv(folder / "curves.csv", [CURVE_COLUMNS, *self.curves])
+            write_csv(directory / "curves.csv", [CURVE_COLUMNS, *self.curves])
 
         text = json.dumps(self.facts, indent=2, ensure_ascii=False)
-        (folder / "run.json").write_text(text + "\n")
+        (directory / "run.json").write_text(text + "\n")
 
 
 def write_csv(path, rows):
@@ -78,7 +78,7 @@ def write_csv(path, rows):
 
 
 def cells(row):
-    """One line of the table. The columns `±` are half widths of 95 % intervals."""
+    """Formats one table row. The `±` columns are 95% confidence interval half-widths."""
     factor = FACTORS[row.unit]
     numbers = [
         row.predicted.value,
@@ -92,12 +92,12 @@ def cells(row):
     return [row.metric, row.unit, *(f"{number * factor:.2f}" for number in numbers), verdict]
 
 
-def of_operations(scenario, logs, series, confidence, predicted_traffic=None):
-    """Compares the logs of predicted trials with a measured `Series`, and traffic if given."""
+def from_operations(scenario, logs, series, confidence, predicted_traffic=None):
+    """Builds a report comparing predicted `logs`, and optionally traffic, to measured `series`."""
     warmup = warmup_of(scenario)
     predicted = [curves.Sample(log, log.since(warmup)) for log in logs]
 
-    # With faults, batches would differ, so each run is a single sample.
+    # Batch means assume a steady state, so a run with faults counts as a single sample.
     count = 1 if "fault" in scenario else GROUPS
     measured = []
     for run in series.runs:
@@ -120,8 +120,8 @@ def of_operations(scenario, logs, series, confidence, predicted_traffic=None):
     )
 
 
-def of_flows(scenario, predicted, series, confidence):
-    """Compares predicted flows with the flows of a measured `Series`."""
+def from_flows(scenario, predicted, series, confidence):
+    """Builds a report comparing predicted flow metrics to the flows measured in `series`."""
     measured = []
     for run in series.runs:
         measured += batches(run.flows, warmup_of(scenario), series.duration, GROUPS)
@@ -136,11 +136,11 @@ def of_flows(scenario, predicted, series, confidence):
 
 
 def curve_rows(predicted, measured, duration):
-    """The points of all predicted and measured curves."""
+    """Returns one CSV row per point on each predicted and measured curve."""
     window = curves.visibility_window(predicted)
     rows = []
     for source, samples in [("predicted", predicted), ("measured", measured)]:
-        for name, points in curves_of(samples, window, duration):
+        for name, points in named_curves(samples, window, duration):
             rows += [[name, source, *map(curve_cell, point)] for point in points]
     return rows
 
@@ -149,8 +149,8 @@ def curve_cell(number):
     return "" if number is None else f"{number:.6g}"
 
 
-def curves_of(samples, window, duration):
-    """The names and points of the curves for which there are operations."""
+def named_curves(samples, window, duration):
+    """Yields (name, points) for each curve that has data."""
     if window:
         yield "t_visibility", curves.visibility(samples, window)
 
@@ -169,63 +169,61 @@ def curves_of(samples, window, duration):
 
 
 def packages():
-    """The installed Debian packages of stores and caches, with their versions."""
+    """Lists the installed Debian package versions for the stores and caches under test."""
     if not shutil.which("dpkg-query"):
         return "unknown"
-    found = subprocess.run(
+    result = subprocess.run(
         ["dpkg-query", "-W", "-f", "${Package} ${Version}\n", *PACKAGES],
         capture_output=True,
         text=True,
     )
-    return ", ".join(line for line in found.stdout.splitlines() if len(line.split()) == 2)
+    return ", ".join(line for line in result.stdout.splitlines() if len(line.split()) == 2)
 
 
-def mongodb():
-    """The version of MongoDB, which is no package of Debian."""
-    found = subprocess.run(["mongod", "--version"], capture_output=True, text=True)
-    return found.stdout.splitlines()[0].removeprefix("db version v")
+def mongodb_version():
+    """Queries `mongod` for its version, since Debian doesn't package MongoDB."""
+    result = subprocess.run(["mongod", "--version"], capture_output=True, text=True)
+    return result.stdout.splitlines()[0].removeprefix("db version v")
 
 
 def facts(series):
-    """What is needed to check a measurement and to repeat it.
+    """Collects the metadata needed to audit and reproduce a measurement.
 
-    Of several runs, the scheduling errors are the largest ones, and the service times those of the
-    first run.
+    Scheduling errors are the worst across all runs. Service times come from the first run.
     """
     runs = series.runs
-    found = {
+    metadata = {
         "date": time.strftime("%Y-%m-%d"),
         "machine": f"{os.cpu_count()} cores, {platform.system()} {platform.release()}",
         "packages": packages(),
     }
     if shutil.which("mongod"):
-        found["mongodb"] = mongodb()
+        metadata["mongodb"] = mongodb_version()
 
-    found["duration"] = f"{series.duration:g} s"
+    metadata["duration"] = f"{series.duration:g} s"
     if len(runs) > 1:
         disturbed = sum(run.was_disturbed for run in runs)
-        found["runs"] = f"{len(runs)}, of which {disturbed} were disturbed"
+        metadata["runs"] = f"{len(runs)}, of which {disturbed} were disturbed"
 
-    found["priority"] = series.priority
-    found["scheduling error of clients"] = worst_lateness(run.client_lateness for run in runs)
-    found["scheduling error of relays"] = worst_lateness(run.relay_lateness for run in runs)
-    found["disturbed"] = "yes" if series.was_disturbed else "no"
+    metadata["priority"] = series.priority
+    metadata["scheduling error of clients"] = worst_lateness(run.client_lateness for run in runs)
+    metadata["scheduling error of relays"] = worst_lateness(run.relay_lateness for run in runs)
+    metadata["disturbed"] = "yes" if series.was_disturbed else "no"
 
-    if errors := errors_of(runs):
-        found["errors"] = "; ".join(errors[:5])
-    return found | runs[0].services
+    if errors := distinct_errors(runs):
+        metadata["errors"] = "; ".join(errors[:5])
+    return metadata | runs[0].services
 
 
 def worst_lateness(lateness):
-    """The largest of several `Quantiles` as text; empty if there are none."""
+    """Formats the worst timer lateness `Quantiles`, or returns "" if there are none."""
     worst = clock.worst(lateness)
     if worst is None:
         return ""
     return ", ".join(f"{name} {value * 1e6:.0f} µs" for name, value in worst._asdict().items())
 
 
-def errors_of(runs):
-    """The distinct errors of operations and flows."""
+def distinct_errors(runs):
     errors = set()
     for run in runs:
         errors.update(work.error for work in (*run.log.operations, *run.flows) if work.error)

@@ -18,7 +18,7 @@ class S3(Http):
         self.secret = secret
 
     def headers(self, method, path):
-        """Signs a request. Its path must need no escaping."""
+        """Returns the signed headers for a request. `path` must already be URL-safe."""
         stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         signed = {"host": HOST, "x-amz-content-sha256": UNSIGNED, "x-amz-date": stamp}
         names = ";".join(signed)

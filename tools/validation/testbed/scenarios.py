@@ -1,28 +1,28 @@
-"""Reads the parts of a scenario that several modules need. A scenario is its parsed TOML."""
+"""Shared helpers for reading scenarios, which the testbed represents as parsed TOML dicts."""
 
 import tomllib
 import typing
 
 from .units import names, per_second, seconds
 
-KINDS_OF_RATES = {"reads": "read", "writes": "write", "updates": "write", "deletes": "delete"}
+RATE_KINDS = {"reads": "read", "writes": "write", "updates": "write", "deletes": "delete"}
 
 
 class Period(typing.NamedTuple):
-    """In seconds since the start of the trial."""
+    """A time interval, in seconds from the trial start."""
 
     start: float
     end: float
 
 
-def as_written(path):
+def load_raw(path):
     with open(path, "rb") as file:
         return tomllib.load(file)
 
 
 def load(path):
-    """The scenario in a file, with its short forms and defaults written out."""
-    scenario = as_written(path)
+    """Parses a scenario file, expanding shorthand and filling in defaults."""
+    scenario = load_raw(path)
 
     namespaces = scenario["namespace"]
     for namespace in namespaces.values():
@@ -37,12 +37,12 @@ def load(path):
 
 
 def expand_rates(client):
-    """Replaces rates such as `reads` with Poisson arrivals and a mix.
+    """Rewrites shorthand rates such as `reads` into Poisson arrivals and an operation mix.
 
-    An update is a write to a store that reads the key first by itself.
+    Updates count as writes, because the store handles the read half of the read-modify-write.
     """
     rates = {}
-    for key, kind in KINDS_OF_RATES.items():
+    for key, kind in RATE_KINDS.items():
         if key in client:
             rates[kind] = rates.get(kind, 0) + per_second(client.pop(key))
 
@@ -53,7 +53,7 @@ def expand_rates(client):
 
 
 def refuse_totals(client, name):
-    """The testbed applies rates and counts at each location."""
+    """Rejects rates and counts that span locations, since the testbed applies them per location."""
     if len(names(client["at"])) > 1 and not client.get("per_location"):
         raise ValueError(f"the testbed needs per_location = true (client.{name})")
 
@@ -67,7 +67,7 @@ def duration_of(scenario):
 
 
 def faults_of(scenario):
-    """The tables of all faults."""
+    """Returns the scenario's `[fault.*]` tables."""
     return list(scenario.get("fault", {}).values())
 
 
@@ -77,6 +77,6 @@ def period(fault):
 
 
 def refuse_unsupported(keys, supported, where):
-    """Raises ValueError for keys that the testbed would otherwise ignore."""
+    """Raises `ValueError` for unsupported keys instead of silently ignoring them."""
     if unknown := set(keys) - supported:
         raise ValueError(f"the testbed does not support {', '.join(sorted(unknown))} {where}")

@@ -1,4 +1,4 @@
-"""The base of all setups: stores and caches of a scenario as real processes."""
+"""The base class for setups, which run a scenario's stores and caches as real processes."""
 
 import asyncio
 import contextlib
@@ -10,16 +10,16 @@ from .network import Network
 
 
 class Overhead(NamedTuple):
-    """Work that cannot be done alone. Its service time is that of `whole` minus that of `part`."""
+    """A service time that can't be measured in isolation, so it's timed as `whole` minus `part`."""
 
     whole: Callable
     part: Callable
 
 
 class Setup:
-    """Subclasses start processes and say how clients use them.
+    """An adapter for a real system. Subclasses start its processes and implement client operations.
 
-    README.md explains how to write one.
+    See README.md for how to add a setup.
     """
 
     def __init__(self, scenario, processes):
@@ -28,69 +28,65 @@ class Setup:
         self.name = processes.scenario.stem
         self.network = Network(scenario, f"{processes.seed}/clients")
         self.trial_start = float("inf")
-        self.traffic = None  # a `Traffic`, if the setup has caches and counts what they do
+        self.traffic = None  # set to a `Traffic` by setups that record cache activity
 
     async def start(self):
         """Starts the processes and waits until they are ready."""
         raise NotImplementedError
 
     async def read(self, at, key):
-        """Reads a key for a client at a location.
-
-        Returns the version, 0 if the key was never written.
-        """
+        """Reads `key` from location `at` and returns its version, or 0 if it was never written."""
         raise NotImplementedError
 
     async def write(self, at, key):
-        """Writes a key for a client at a location.
+        """Writes `key` from location `at`.
 
-        Returns the version, as numbered by the store, and `self.now()` at the commit.
+        Returns the store-assigned version and the commit time on the `self.now()` clock.
         """
         raise NotImplementedError
 
     async def delete(self, at, key):
-        """Deletes a key. Returns the same as `write`: a deletion is a version, too."""
+        """Deletes `key`. A delete creates a version, so the return value matches `write`."""
         raise NotImplementedError
 
     def key(self, namespace, item):
-        """The key of an item in a namespace, for the steps of flows."""
+        """Maps a flow step's namespace and item to a store key."""
         return item
 
     async def has_version(self, at, key, version):
-        """Asks for one version of a key by its name, for a step with `keep`.
+        """Requests `version` of `key` by name and returns whether it's available.
 
-        Returns whether it can be had.
+        Flow steps that set `keep` use this.
         """
         raise NotImplementedError
 
     async def lost_writes(self, warmup):
-        """The share of the writes after the warm-up that committed, but that the store has lost.
+        """Returns the fraction of writes committed after warm-up that the store lost.
 
-        It is called after the trial. `None` means that the setup does not look for them.
+        The testbed calls this after the trial. Setups that don't track lost writes return `None`.
         """
         return None
 
     def services(self):
-        """Service times to measure while the processes are idle.
+        """Returns the service times to calibrate while the system is idle.
 
-        Returns keys of the scenario, each with a function that does the work once, or an
-        `Overhead`.
+        The dict maps each scenario key to an `Overhead` or to a function that does the work once.
         """
         return {}
 
     def now(self):
-        """Seconds since the start of the trial; negative before it."""
+        """Returns the seconds since the trial started, or a negative value before then."""
         return clock.now() - self.trial_start
 
     @contextlib.asynccontextmanager
     async def exchange(self, asking, answering, request="request", response="response"):
-        """Delays the enclosed work as a request between locations, and its end as the response."""
+        """Adds the request delay before the `async with` body and the response delay after it."""
         await self.message(asking, answering, request)
         yield
         await self.message(asking, answering, response)
 
     async def message(self, asking, answering, leg):
-        """Waits as long as a message travels; forever if it is lost."""
+        """Sleeps for one message's network delay. Never returns if the message is dropped."""
         if asking == answering and leg in ("request", "response"):
             return
 

@@ -1,4 +1,4 @@
-"""What operations do not show: the hits of caches, and the requests to the origin."""
+"""Tracks cache hits and origin requests, which the client-side operation log can't show."""
 
 import dataclasses
 import itertools
@@ -9,53 +9,51 @@ from .scenarios import faults_of, period, warmup_of
 
 
 class CacheMetric(typing.NamedTuple):
-    """A metric of caches, by the columns `metric` and `phase` of edgelag's tables."""
+    """Identifies a cache metric by the `metric` and `phase` columns in edgelag's output."""
 
     metric: str
-    phase: str  # "*" for the whole trial; "before", "during" or "after" the faults
+    phase: str  # "before", "during", or "after" the fault, or "*" for the whole trial
 
 
 class Lookup(typing.NamedTuple):
-    """A read at a cache."""
-
     start: float
     is_hit: bool
 
 
 @dataclasses.dataclass
 class Traffic:
-    """What caches did in one run. Times are in seconds since the start of the trial."""
+    """Cache activity during one run. Times are in seconds from the trial start."""
 
     lookups: list[Lookup] = dataclasses.field(default_factory=list)
-    origin_requests: list[float] = dataclasses.field(default_factory=list)  # times of arrival
+    origin_requests: list[float] = dataclasses.field(default_factory=list)  # arrival times
 
     def hit_ratio(self, start, end):
-        """The share of hits among the reads that start between two times; `None` without reads."""
+        """Returns the hit ratio for lookups starting in [start, end), or `None` if none did."""
         return mean(is_hit for time, is_hit in self.lookups if start <= time < end)
 
     def origin_rate(self, start, end):
-        """The requests per second that reach the origin between two times."""
+        """Returns origin requests per second over [start, end)."""
         return sum(start <= time < end for time in self.origin_requests) / (end - start)
 
     def batches(self, scenario, duration, count):
-        """The values of each of `count` batches of equal length.
+        """Splits the time after warm-up into `count` equal batches and returns each one's metrics.
 
-        A run with faults must be a single batch.
+        `count` must be 1 if the scenario has a fault.
         """
         warmup = warmup_of(scenario)
         bounds = [warmup + (duration - warmup) * number / count for number in range(count + 1)]
         return [self.values(scenario, start, end) for start, end in itertools.pairwise(bounds)]
 
     def values(self, scenario, start, end):
-        """The value of each `CacheMetric` between two times."""
-        found = {CacheMetric("hit_ratio", "*"): self.hit_ratio(start, end)}
+        """Computes every `CacheMetric` over [start, end)."""
+        metrics = {CacheMetric("hit_ratio", "*"): self.hit_ratio(start, end)}
         for phase, times in phases(scenario, start, end).items():
-            found[CacheMetric("origin_requests", phase)] = self.origin_rate(*times)
-        return found
+            metrics[CacheMetric("origin_requests", phase)] = self.origin_rate(*times)
+        return metrics
 
 
 def phases(scenario, start, end):
-    """The start and the end of each phase between two times."""
+    """Splits [start, end) into named phases around the scenario's fault, if it has one."""
     if "fault" not in scenario:
         return {"*": (start, end)}
 

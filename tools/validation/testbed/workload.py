@@ -1,4 +1,4 @@
-"""The operations that the clients of a scenario start, planned before the trial."""
+"""Generates every client's operation schedule before the trial starts."""
 
 import dataclasses
 import itertools
@@ -24,26 +24,26 @@ CLIENT_KEYS = {
 
 
 @dataclasses.dataclass(slots=True)
-class Planned:
-    """An operation that starts `start` seconds after the start of the trial."""
+class PlannedOperation:
+    """An operation scheduled for `start` seconds into the trial."""
 
     start: float
     client: str  # POPULATION/LOCATION/USER
     at: str  # location
-    kind: str  # "read", "write" or "delete"
+    kind: str  # "read", "write", or "delete"
     key: int
-    access: tuple  # delays between client and location, there and back
-    retries: list  # the wait before each retry, from the end of the attempt before it
+    access: tuple  # (request, response) delays between the client and its location
+    retries: list  # backoff before each retry, measured from the end of the previous attempt
 
 
 def plan(scenario, duration, seed):
-    """All operations of a trial, in order of their start.
+    """Returns a trial's operations, sorted by start time.
 
-    In the first half of the warm-up, the reads of each key begin at a random time at each location.
-    Otherwise cache entries would all expire together for a long time.
+    Each key's first read at each location is randomly staggered over the first half of the warm-up.
+    Otherwise, cache entries would expire in lockstep for a long time.
     """
     latest_first_read = warmup_of(scenario) / 2
-    planned = []
+    operations = []
     for name, client in scenario["client"].items():
         refuse_unsupported(client, CLIENT_KEYS, f"of client.{name}")
         refuse_totals(client, name)
@@ -56,13 +56,13 @@ def plan(scenario, duration, seed):
             first_reads = [rng.uniform(0, latest_first_read) for _ in range(keys["count"])]
             for operation in population(name, client, keys, at, duration, rng):
                 if operation.kind != "read" or operation.start >= first_reads[operation.key]:
-                    planned.append(operation)
+                    operations.append(operation)
 
-    return sorted(planned, key=lambda operation: operation.start)
+    return sorted(operations, key=lambda operation: operation.start)
 
 
 def population(name, client, keys, at, duration, rng):
-    """The operations of the clients at one location."""
+    """Yields one client population's operations at location `at`."""
     mix = client.get("mix", {"read": 1})
     refuse_unsupported(mix, {"read", "write", "delete"}, "in mix")
     kinds = list(mix)
@@ -78,7 +78,7 @@ def population(name, client, keys, at, duration, rng):
     for number, start in enumerate(arrivals(client["arrivals"], duration, rng)):
         [kind] = rng.choices(kinds, weights)
         user = number if users is None else rng.randrange(users)
-        yield Planned(
+        yield PlannedOperation(
             start=start,
             client=f"{name}/{at}/{user}",
             at=at,
@@ -90,10 +90,7 @@ def population(name, client, keys, at, duration, rng):
 
 
 def waits(retries, rng):
-    """The waits before the retries of one operation.
-
-    They double, and are random unless `jitter` is off.
-    """
+    """Returns one operation's retry delays: exponential backoff, with jitter unless disabled."""
     if retries is None:
         return []
     refuse_unsupported(retries, {"retries", "backoff", "jitter"}, "in retries")
@@ -107,7 +104,7 @@ def waits(retries, rng):
 
 
 def arrivals(spec, duration, rng):
-    """Times at which operations start."""
+    """Returns an iterator over the arrival times before `duration`."""
     [(kind, value)] = spec.items()
     if kind == "poisson":
         rate = per_second(value)
@@ -120,22 +117,22 @@ def arrivals(spec, duration, rng):
     return itertools.takewhile(lambda time: time < duration, times)
 
 
-def chooser(keys, own, rng):
-    """A function that draws a key by popularity. `own` are the settings of the clients."""
+def chooser(keys, overrides, rng):
+    """Returns a function that samples keys by popularity, applying the client's `overrides`."""
     count = keys["count"]
-    popularity = own.get("popularity", keys.get("popularity", "uniform"))
+    popularity = overrides.get("popularity", keys.get("popularity", "uniform"))
     if popularity == "uniform":
         return lambda: rng.randrange(count)
 
     order = list(range(count))
-    if own.get("shuffled"):
+    if overrides.get("shuffled"):
         rng.shuffle(order)
-    cumulated = list(itertools.accumulate(weights_by_rank(popularity, count)))
-    return lambda: rng.choices(order, cum_weights=cumulated)[0]
+    cumulative_weights = list(itertools.accumulate(weights_by_rank(popularity, count)))
+    return lambda: rng.choices(order, cum_weights=cumulative_weights)[0]
 
 
 def weights_by_rank(popularity, count):
-    """The weights of `count` keys, the most popular first."""
+    """Returns sampling weights for `count` keys, hottest first."""
     [(kind, value)] = popularity.items()
     if kind == "zipf":
         return [rank**-value for rank in range(1, count + 1)]
@@ -143,7 +140,7 @@ def weights_by_rank(popularity, count):
     if kind == "hot-spot":
         hot_keys = round(share(value["keys"]) * count)
         cold_keys = count - hot_keys
-        hot_share = share(value["operations"])
-        return [hot_share / hot_keys] * hot_keys + [(1 - hot_share) / cold_keys] * cold_keys
+        hot_fraction = share(value["operations"])
+        return [hot_fraction / hot_keys] * hot_keys + [(1 - hot_fraction) / cold_keys] * cold_keys
 
     raise ValueError(f"the testbed does not support popularity.{kind}")

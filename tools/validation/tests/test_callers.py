@@ -1,4 +1,4 @@
-"""A relay finds out which program has opened a connection."""
+"""Tests that a relay can identify the process behind an incoming connection."""
 
 import os
 import pathlib
@@ -18,7 +18,7 @@ time.sleep(60)
 
 
 class Location(unittest.TestCase):
-    def test_programs_of_one_server_are_distinguished(self):
+    def test_identifies_caller_location(self):
         with (
             tempfile.NamedTemporaryFile() as scenario,
             Processes(pathlib.Path(scenario.name)) as processes,

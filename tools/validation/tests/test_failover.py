@@ -1,4 +1,4 @@
-"""The time without answered writes, and lost writes. Expected values are counted by hand."""
+"""Tests write downtime and lost-write metrics against hand-computed values."""
 
 import unittest
 
@@ -12,29 +12,29 @@ def writes(*ends, population="writers", answered=True):
     return [Operation(f"{population}/a/0", "write", 0, end - 0.1, end, answered) for end in ends]
 
 
-def trials(*shares):
-    return [Sample(Log([], share), []) for share in shares]
+def trials(*fractions):
+    return [Sample(Log([], fraction), []) for fraction in fractions]
 
 
 class TimeWithoutWrites(unittest.TestCase):
     def time(self, operations):
         return time_without_writes(operations, "writers", fault=(10, 20), duration=40)
 
-    def test_only_pauses_during_the_fault_count(self):
+    def test_ignores_gaps_outside_fault(self):
         self.assertEqual(self.time(writes(1, 9, 13, 16, 19, 21, 39)), 4)
 
-    def test_a_pause_can_outlast_the_fault(self):
+    def test_gap_can_outlast_fault(self):
         self.assertEqual(self.time(writes(9, 12, 25, 39)), 13)
 
-    def test_without_another_answer_it_lasts_until_the_end(self):
+    def test_open_gap_extends_to_trial_end(self):
         self.assertEqual(self.time(writes(8, 9)), 31)
 
-    def test_failures_reads_and_other_clients_do_not_end_it(self):
+    def test_ignores_failures_reads_and_other_clients(self):
         read = Operation("writers/a/0", "read", 0, 14, 14, answered=True)
         others = [*writes(12, answered=False), read, *writes(16, population="writers-2")]
         self.assertEqual(self.time(writes(9, 21) + others), 12)
 
-    def test_only_stores_with_faults_and_a_successor_have_it(self):
+    def test_failover_requires_fault_and_successor(self):
         for policy, faults, expected in [
             ({"consensus": {}}, {"fault": {}}, True),
             ({"consensus": {}}, {}, False),
@@ -47,7 +47,7 @@ class TimeWithoutWrites(unittest.TestCase):
 
 
 class LostWrites(unittest.TestCase):
-    def test_the_warm_up_and_unacknowledged_writes_do_not_count(self):
+    def test_ignores_warmup_and_unacknowledged_writes(self):
         commits = {"early": 1, "a": 2, "b": 3, "c": 4, "d": 5}
         self.assertEqual(lost_share(commits, {"a", "b", "d", "unacknowledged"}, warmup=2), 0.25)
 
@@ -56,7 +56,7 @@ class LostWrites(unittest.TestCase):
         self.assertAlmostEqual(row.predicted.value, 0.2)
         self.assertAlmostEqual(row.measured.value, 0.25)
 
-    def test_a_prediction_of_no_loss_differs(self):
+    def test_unpredicted_loss_disagrees(self):
         [row] = lost_writes_row(trials(*[0.0] * 10), trials(0.2), 0.99)
         self.assertFalse(row.agrees)
 

@@ -1,7 +1,4 @@
-"""What the testbed notes about flows, with a store whose answers are given.
-
-Expected values are counted by hand.
-"""
+"""Tests flow outcomes against hand-computed values, using a store with canned responses."""
 
 import unittest
 
@@ -11,13 +8,13 @@ from testbed.flows import Flow, Step, User, plan
 
 
 class Store:
-    """Writes get the version 1.
+    """A fake store with its clock frozen at 10 s.
 
-    Reads get the given answers, one after the other. It is always 10 s.
+    Writes return version 1, and reads return `responses` in order.
     """
 
-    def __init__(self, answers):
-        self.answers = iter(answers)
+    def __init__(self, responses):
+        self.responses = iter(responses)
 
     def now(self):
         return 10.0
@@ -29,7 +26,7 @@ class Store:
         return 1, self.now()
 
     async def read(self, *_):
-        return next(self.answers)
+        return next(self.responses)
 
     has_version = read
 
@@ -38,36 +35,36 @@ def step(kind, namespace, retries=0, is_by_name=False):
     return Step(kind, namespace, "a", 0, [0] * retries, is_by_name)
 
 
-def carried_out(steps, answers, commits=()):
+def run_flow(steps, responses, commits=()):
     flow = Flow("users", 0, 0, steps)
-    clock.run(User(Store(answers), flow, dict(commits)).carry_out())
+    clock.run(User(Store(responses), flow, dict(commits)).carry_out())
     return flow
 
 
 class Outcomes(unittest.TestCase):
-    def test_two_keys_must_have_the_same_version(self):
+    def test_detects_version_skew(self):
         steps = [step("read", "page"), step("read", "data")]
         for second, cause in [(1, "too_old"), (2, None), (3, "too_new")]:
-            flow = carried_out(steps, answers=[2, second])
+            flow = run_flow(steps, responses=[2, second])
             self.assertEqual(flow.cause, cause)
 
-    def test_a_reader_retries_until_it_finds_its_write(self):
+    def test_retries_until_write_is_visible(self):
         steps = [step("write", "db"), step("read", "db", retries=2)]
-        for answers, outcome in [
+        for responses, outcome in [
             ([2], (None, 0)),
             ([0, 0, 1], (None, 2)),
             ([0, 0, 0, 1], ("read_your_writes", 2)),
         ]:
-            flow = carried_out(steps, answers)
+            flow = run_flow(steps, responses)
             self.assertEqual((flow.cause, flow.retries), outcome)
 
-    def test_the_store_decides_whether_a_named_version_is_kept(self):
+    def test_queries_store_for_named_version(self):
         steps = [step("read", "page"), step("read", "asset", is_by_name=True)]
-        for is_there, cause in [(True, None), (False, "too_new")]:
-            flow = carried_out(steps, [4, is_there], {("asset", 5): 7.0, ("asset", 6): 9.0})
+        for is_available, cause in [(True, None), (False, "too_new")]:
+            flow = run_flow(steps, [4, is_available], {("asset", 5): 7.0, ("asset", 6): 9.0})
             self.assertEqual(flow.cause, cause)
 
-    def test_unknown_settings_are_rejected(self):
+    def test_rejects_unknown_settings(self):
         scenario = {"client": {"users": {"steps": [{"read": "db", "keys": 20}]}}}
         with self.assertRaisesRegex(
             ValueError, r"does not support keys with flows \(client.users\)"
@@ -76,12 +73,12 @@ class Outcomes(unittest.TestCase):
 
 
 class Rows(unittest.TestCase):
-    def test_shares_have_verdicts(self):
+    def test_compares_failure_rates(self):
         intact = Flow("users", item=0, start=0, steps=[], end=1)
         failed = Flow("users", item=0, start=0, steps=[], end=1, cause="too_new")
         batch = [intact, failed]
-        for share, agrees in [(0.5, True), (0.4, False)]:
-            predicted = {"users": {("flow_failures", "rate"): [share] * 10}}
+        for failure_rate, agrees in [(0.5, True), (0.4, False)]:
+            predicted = {"users": {("flow_failures", "rate"): [failure_rate] * 10}}
             rows = flow_rows(predicted, [batch] * 10, 0.99)
             self.assertEqual(
                 [(row.metric, row.measured.value, row.agrees) for row in rows],

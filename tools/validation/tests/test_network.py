@@ -1,4 +1,4 @@
-"""Delays and losses of messages, with values by hand."""
+"""Tests message delay and loss against hand-computed values."""
 
 import random
 import statistics
@@ -31,11 +31,11 @@ class Delays(unittest.TestCase):
     def test_no_delays_before_the_trial(self):
         self.assertEqual(Network(network(), 1).delay("a", "b", "request", -1), 0)
 
-    def test_half_of_the_round_trip(self):
+    def test_one_way_delay_is_half_rtt(self):
         net = Network({"network": {"rtt": {"constant": "30ms"}, "jitter": "1ms"}}, 1)
         self.assertEqual([net.delay("a", to, "request", 0) for to in "ab"], [0, 0.016])
 
-    def test_cut_off_location(self):
+    def test_partition_drops_messages(self):
         net = Network(network({"partition": {"at": "a"}}), 1)
         for sender, receiver, now, delay in [
             ("a", "b", 9.9, 0.01),
@@ -46,13 +46,13 @@ class Delays(unittest.TestCase):
         ]:
             self.assertEqual(net.delay(sender, receiver, "request", now), delay)
 
-    def test_slow_direction(self):
+    def test_one_way_slow_link(self):
         slow = {"from": "a", "to": "b", "one_way": True, "added": "1s", "factor": 3}
         net = Network(network({"link-slow": slow}), 1)
         self.assertAlmostEqual(net.delay("a", "b", "request", 10), 1.03)
         self.assertEqual(net.delay("a", "b", "response", 10), 0.005)
 
-    def test_slow_site_delays_what_it_sends(self):
+    def test_slow_location_delays_outbound_messages(self):
         net = Network(network({"site-slow": {"at": "b", "added": "1s"}}), 1)
         self.assertEqual(
             [net.delay("a", "b", leg, 10) for leg in ("request", "response")], [0.01, 1.005]
@@ -61,10 +61,10 @@ class Delays(unittest.TestCase):
 
 class Retransmissions(unittest.TestCase):
     def test_connection_resumes_at_a_retransmission(self):
-        """A message that is lost at 10.1 s is sent again at 10.3, 10.7, 11.5, 13.1, 16.3, 22.7 s.
+        """A message lost at 10.1 s is retransmitted at 10.3, 10.7, 11.5, 13.1, 16.3, and 22.7 s.
 
-        Real TCP with a timeout of 0.21 s was measured: Redis replicas continued 13.3 s after the
-        start of a cut of 10 s.
+        For comparison, Redis replicas on real TCP with a 0.21 s timeout resumed 13.3 s after a 10 s
+        partition started.
         """
         relay = Relay(network({"link-down": {}}), 1, "b", "response", None)
         relay.start = 100

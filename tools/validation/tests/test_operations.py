@@ -1,4 +1,4 @@
-"""Staleness of reads, with logs written by hand."""
+"""Tests the staleness and session checks on handwritten logs."""
 
 import unittest
 
@@ -27,7 +27,7 @@ def checked_reads(operations):
 
 
 def overdue(*operations):
-    return [checked.overdue for checked in checked_reads(operations)]
+    return [operation.overdue for operation in checked_reads(operations)]
 
 
 class Staleness(unittest.TestCase):
@@ -47,7 +47,7 @@ class Staleness(unittest.TestCase):
         writes = write(0, 5, 1), write(1, 3, 2)
         self.assertEqual(overdue(*writes, read(4, 0), read(4.5, 2), read(6, 1)), [1, None, 3])
 
-    def test_version_that_has_not_committed_is_fresh(self):
+    def test_uncommitted_version_is_fresh(self):
         self.assertEqual(overdue(write(0, 1, 1), write(1, 9, 2), read(5, 2)), [None])
 
     def test_keys_are_separate(self):
@@ -65,17 +65,19 @@ class Staleness(unittest.TestCase):
 
 class Sessions(unittest.TestCase):
     def violated(self, *operations):
-        return [sorted(checked.violated) for checked in checked_reads(operations)]
+        return [sorted(operation.violated) for operation in checked_reads(operations)]
 
-    def test_missed_own_write(self):
-        own = Operation(
+    def test_read_your_writes_violation(self):
+        own_write = Operation(
             "c/a/1", "write", 0, start=0, end=1, answered=True, version=1, committed=0.5
         )
         during = read(0.9, version=0, client="c/a/1")
         after = read(1, version=0, client="c/a/1")
         other = read(2, version=0, client="c/a/2")
-        self.assertEqual(self.violated(own, during, after, other), [[], ["read_your_writes"], []])
+        self.assertEqual(
+            self.violated(own_write, during, after, other), [[], ["read_your_writes"], []]
+        )
 
-    def test_older_version_than_before(self):
+    def test_monotonic_reads_violation(self):
         reads = [read(0, version=2), read(1, version=3), read(2, version=2)]
         self.assertEqual(self.violated(*reads), [[], [], ["monotonic_reads"]])

@@ -1,4 +1,4 @@
-"""An interrupted run leaves no processes and no files."""
+"""Tests that an interrupted run doesn't leak processes or files."""
 
 import pathlib
 import signal
@@ -8,16 +8,16 @@ import time
 import unittest
 
 VALIDATE = pathlib.Path(__file__).resolve().parent.parent / "validate.py"
-SECONDS_TO_END = 20
+TIMEOUT_SECONDS = 20
 
 
 def descendants(pid):
-    """The processes that a process has started, and those that these have started."""
-    found = []
+    """Returns the PIDs of a process's children, recursively."""
+    pids = []
     for children in pathlib.Path(f"/proc/{pid}/task").glob("*/children"):
         for child in map(int, children.read_text().split()):
-            found += [child, *descendants(child)]
-    return found
+            pids += [child, *descendants(child)]
+    return pids
 
 
 def is_running(pid):
@@ -26,13 +26,13 @@ def is_running(pid):
     except (FileNotFoundError, ProcessLookupError):
         return False
 
-    # The state follows the name, which is in parentheses. Z is a process that has ended.
+    # The state field follows the parenthesized command name. Z means zombie.
     state = stat.rpartition(")")[2].split()[0]
     return state != "Z"
 
 
-def folder_of(pids):
-    """The folder that the processes write their output to."""
+def log_directory(pids):
+    """Finds the log directory by following each process's stdout."""
     for pid in pids:
         output = pathlib.Path(f"/proc/{pid}/fd/1").readlink()
         if output.suffix == ".log":
@@ -41,14 +41,14 @@ def folder_of(pids):
 
 
 def wait_until(condition):
-    deadline = time.monotonic() + SECONDS_TO_END
+    deadline = time.monotonic() + TIMEOUT_SECONDS
     while not condition() and time.monotonic() < deadline:
         time.sleep(0.1)
     return condition()
 
 
 class Interruption(unittest.TestCase):
-    def test_nothing_is_left(self):
+    def test_cleans_up_after_signal(self):
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
             with self.subTest(signal=number.name):
                 run = subprocess.Popen(
@@ -59,13 +59,13 @@ class Interruption(unittest.TestCase):
                     preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
                 )
                 self.addCleanup(run.kill)
-                # A process that removes the folder, two stores and a relay.
+                # Wait for the cleanup process, two stores, and a relay.
                 self.assertTrue(wait_until(lambda: len(descendants(run.pid)) >= 4))
-                started = descendants(run.pid)
-                folder = folder_of(started)
-                self.assertTrue(folder.exists())
+                pids = descendants(run.pid)
+                directory = log_directory(pids)
+                self.assertTrue(directory.exists())
 
                 run.send_signal(number)
-                run.wait(SECONDS_TO_END)
-                self.assertTrue(wait_until(lambda: not any(map(is_running, started))))
-                self.assertTrue(wait_until(lambda: not folder.exists()))
+                run.wait(TIMEOUT_SECONDS)
+                self.assertTrue(wait_until(lambda: not any(map(is_running, pids))))
+                self.assertTrue(wait_until(lambda: not directory.exists()))

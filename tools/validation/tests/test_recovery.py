@@ -1,4 +1,4 @@
-"""The time to recover from a fault. Expected values are counted by hand."""
+"""Tests fault recovery time against hand-computed values."""
 
 import unittest
 
@@ -6,7 +6,7 @@ from testbed.comparison import compare
 from testbed.curves import Sample
 from testbed.operations import Log, Operation
 
-# The window in which failures are counted moves by a tenth of a sixtieth of the duration.
+# The sliding window's step in seconds: 60 s / 60 slices / 10 steps.
 STEP = 0.1
 SCENARIO = {
     "duration": "60s",
@@ -16,7 +16,7 @@ SCENARIO = {
 
 
 def trial(failures_end):
-    """A sample with ten reads a second, which fail from the 10th second on."""
+    """Builds a sample with 10 reads/s, which fail from 10 s until `failures_end`."""
     reads = []
     for number in range(600):
         start = number / 10
@@ -26,8 +26,8 @@ def trial(failures_end):
 
 
 class Recovery(unittest.TestCase):
-    def test_trials_recover_on_average(self):
-        # One trial fails until 4 s after the fault, the others until its end.
+    def test_averages_recovery_across_trials(self):
+        # One trial takes 4 s to recover. The other nine recover immediately.
         predicted = [trial(24)] + [trial(20)] * 9
         rows = compare(SCENARIO, predicted, [trial(22)], 0.99)
 

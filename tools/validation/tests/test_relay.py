@@ -1,4 +1,4 @@
-"""The relay delays messages by the distribution of their link, and keeps their order."""
+"""Tests that the relay follows the link's delay distribution and preserves message order."""
 
 import asyncio
 import math
@@ -17,24 +17,20 @@ legs.request.shifted = { by = "20ms", rest.exponential.mean = "30ms" }
 legs.response = "0ms"
 """
 CONNECTIONS, MESSAGES = 25, 100
-# A correct relay exceeds this in one of a thousand runs (Kolmogorov's limit distribution).
+# The asymptotic Kolmogorov-Smirnov critical value. A correct relay exceeds it once in 1,000 runs.
 CRITICAL_DISTANCE = 1.95 / math.sqrt(CONNECTIONS * MESSAGES)
 
 
-async def answer_with_delays(reader, writer):
-    """A store that does nothing.
-
-    Messages contain the time when they were sent. It answers with this time, and with how long the
-    message traveled.
-    """
+async def echo_delays(reader, writer):
+    """Echoes each message's send timestamp along with its one-way delay."""
     while data := await reader.read(8 * MESSAGES):
         for (sent,) in struct.iter_unpack("d", data):
             writer.write(struct.pack("dd", sent, clock.now() - sent))
     writer.close()
 
 
-async def delays_one_by_one(port):
-    """The delays of messages that are sent after the answer to the previous one."""
+async def send_sequentially(port):
+    """Sends messages with only one in flight at a time, and returns their delays."""
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     delays = []
     for _ in range(MESSAGES):
@@ -45,43 +41,37 @@ async def delays_one_by_one(port):
     return delays
 
 
-async def order_at_once(port):
-    """Sends messages without waiting for answers.
-
-    Returns when they were sent, in the order in which they arrived.
-    """
+async def send_pipelined(port):
+    """Sends messages without awaiting responses, and returns their send times in arrival order."""
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     for _ in range(MESSAGES):
         writer.write(struct.pack("d", clock.now()))
         await asyncio.sleep(0.001)
-    answers = await reader.readexactly(16 * MESSAGES)
+    responses = await reader.readexactly(16 * MESSAGES)
     writer.close()
-    return [sent for sent, _ in struct.iter_unpack("dd", answers)]
+    return [sent for sent, _ in struct.iter_unpack("dd", responses)]
 
 
 async def through_relay(processes, send):
-    """Sends messages over several connections through a relay.
+    """Runs `send` concurrently on several connections through one relay.
 
-    Returns the results, and whether timers were late.
+    Returns the per-connection results and whether late timers disturbed the run.
     """
     lateness = clock.Lateness()
     port = processes.free_port()
-    async with await asyncio.start_server(answer_with_delays, "127.0.0.1", port):
+    async with await asyncio.start_server(echo_delays, "127.0.0.1", port):
         relay = processes.relay("a", "b", port)
         processes.start_delays(clock.now())
         async with lateness.observed():
             results = await asyncio.gather(*(send(relay) for _ in range(CONNECTIONS)))
 
-        # The ends of the connections pass the relay, too.
+        # The relay delays connection closes too, so give them time to arrive.
         await asyncio.sleep(0.5)
     return results, clock.was_disturbed(lateness.quantiles(), processes.relay_lateness())
 
 
-def distance(values, cdf):
-    """The largest distance between the distribution of the values and a distribution.
-
-    This is the statistic of Kolmogorov and Smirnov.
-    """
+def ks_distance(values, cdf):
+    """Returns the Kolmogorov-Smirnov statistic: the largest gap from the empirical CDF to `cdf`."""
     largest = 0
     for index, value in enumerate(sorted(values)):
         below = index / len(values)
@@ -99,16 +89,16 @@ class RelayTest(unittest.TestCase):
                 return clock.run(through_relay(processes, send))
 
     def test_delays_follow_the_distribution(self):
-        results, was_disturbed = self.measure(delays_one_by_one)
+        results, was_disturbed = self.measure(send_sequentially)
         delays = [delay for delays in results for delay in delays]
-        found = distance(delays, lambda delay: 1 - math.exp(-max(delay - 0.02, 0) / 0.03))
+        distance = ks_distance(delays, lambda delay: 1 - math.exp(-max(delay - 0.02, 0) / 0.03))
 
-        print(f"largest distance {found:.4f}, allowed {CRITICAL_DISTANCE:.4f}")
-        if found >= CRITICAL_DISTANCE and was_disturbed:
+        print(f"largest distance {distance:.4f}, allowed {CRITICAL_DISTANCE:.4f}")
+        if distance >= CRITICAL_DISTANCE and was_disturbed:
             self.skipTest("inconclusive: the machine was too busy for precise timers")
-        self.assertLess(found, CRITICAL_DISTANCE)
+        self.assertLess(distance, CRITICAL_DISTANCE)
 
-    def test_messages_keep_their_order(self):
-        results, _ = self.measure(order_at_once)
+    def test_preserves_message_order(self):
+        results, _ = self.measure(send_pipelined)
         for sent in results:
             self.assertEqual(sent, sorted(sent))

@@ -1,4 +1,4 @@
-"""The table of curves. Expected values are counted by hand."""
+"""Tests the curve table against hand-computed values."""
 
 import unittest
 
@@ -8,7 +8,7 @@ from testbed.report import CURVE_COLUMNS, curve_rows
 
 
 def reads(latency):
-    """A read in each of 40 seconds."""
+    """Builds a single sample with one read per second for 40 s."""
     log = Log(
         Operation("readers/a/0", "read", 0, start, start + latency, answered=True, version=0)
         for start in range(40)
@@ -17,7 +17,7 @@ def reads(latency):
 
 
 class Curves(unittest.TestCase):
-    def test_prediction_and_measurement_have_their_own_points(self):
+    def test_separates_predicted_and_measured_curves(self):
         rows = [
             dict(zip(CURVE_COLUMNS, row, strict=True))
             for row in curve_rows(reads(0.25), reads(0.5), 40)

@@ -1,4 +1,4 @@
-"""What a short validation concludes from one or two measurements."""
+"""Tests the retry and pass/fail logic behind `validate.py --short`."""
 
 import types
 import unittest
@@ -26,4 +26,4 @@ class ShortValidation(unittest.TestCase):
                 self.subTest(results=results),
                 mock.patch.object(validate, "validate", side_effect=results),
             ):
-                self.assertEqual(validate.agrees_briefly("redis-replica", None, 20), passes)
+                self.assertEqual(validate.passes_short_check("redis-replica", None, 20), passes)

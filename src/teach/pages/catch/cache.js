@@ -1,19 +1,20 @@
-// The cache of one city. Every cat and dog on the page is an answer of this rule.
+// Models one city's read-through TTL cache, which decides whether a reader sees the cat (stale) or
+// the dog (fresh). Paris is the origin.
 //
-// tests/browser/game/truth.test.js gives it the reads of the engine, and compares each answer.
+// tests/browser/game/truth.test.js replays the engine's reads here and compares every response.
 
 export class CityCache {
-  /** `ttl` is in seconds. `copy` is `{ picture, storedAt }`, or null for an empty cache. */
+  /** Creates a cache with a TTL in seconds. `copy` is `{ picture, storedAt }`, or null if cold. */
   constructor(ttl, copy = null) {
     this.ttl = ttl;
     this.copy = copy;
   }
 
   /**
-   * Answers a read `time` seconds after the change, with `{ time, picture, source, copy }`.
+   * Serves a read `time` seconds after the write. Returns `{ time, picture, source, copy }`.
    *
-   * `policy` is null if the city can reach Paris. Otherwise it decides about a copy that has
-   * expired: "answer" (`stale_if_error`) or "refuse".
+   * `policy` is null while Paris is reachable. During a partition, "answer" serves an expired copy
+   * (`stale_if_error`), and "refuse" fails the read instead.
    */
   read(time, policy = null) {
     const { copy } = this;

@@ -1,5 +1,5 @@
-// The chart: seconds since the change across, the share of dogs up. It is a canvas, because a
-// thousand pictures move on it.
+// Plots the fraction of readers who see the dog against seconds since the write. Each reader gets
+// one grid cell, or "seat". The chart uses a canvas because it animates 1,000 sprites.
 
 import { byId } from "../common/dom.js";
 import { SPAN } from "./drawing.js";
@@ -10,13 +10,13 @@ import { MINUTE } from "./trial.js";
 
 export const READERS = 1000;
 
-/** The numbers of columns with which a grid has exactly one seat for each reader. */
+/** Candidate column counts. Each divides `READERS` evenly, so no seat is left empty. */
 const COLUMN_COUNTS = [20, 25, 40, 50];
 
-/** The true line is dashed wherever a drawing is beside it. */
+/** Dashes distinguish the true curve from the player's drawing. */
 export const TRUE_LINE_STYLE = { width: 6, dashes: [10, 12] };
 
-/** The chart for the present size and colors; a change of either needs a new one. */
+/** A canvas renderer. It caches the stage size and theme colors, so recreate it if they change. */
 export class Chart {
   constructor() {
     const { clientWidth: width, clientHeight: height } = byId("stage");
@@ -26,7 +26,7 @@ export class Chart {
     this.rem = remInPixels();
     this.font = `600 ${this.rem}px ${getComputedStyle(document.documentElement).fontFamily}`;
 
-    // A narrow chart moves to the right, to leave room for the words at its axis.
+    // On narrow screens, shift the plot right to fit the y-axis labels.
     const isNarrow = width < 600;
     const margins = (isNarrow ? 5 : 9.5) * this.rem;
     const shift = isNarrow ? 1.4 * this.rem : 0;
@@ -45,19 +45,19 @@ export class Chart {
     return this.left + (time / SPAN) * this.width;
   }
 
-  y(share) {
-    return this.top + (1 - share) * this.height;
+  y(fraction) {
+    return this.top + (1 - fraction) * this.height;
   }
 
-  /** The second and the share under a pointer. */
+  /** Converts a pointer position to `{ time, fraction }`, clamped to the plot area. */
   valuesAt({ clientX, clientY }) {
     const canvas = byId("plot").getBoundingClientRect();
     const time = Math.round(((clientX - canvas.left - this.left) / this.width) * SPAN);
-    const share = 1 - (clientY - canvas.top - this.top) / this.height;
-    return { time: clamp(time, 0, SPAN), share: clamp(share, 0, 1) };
+    const fraction = 1 - (clientY - canvas.top - this.top) / this.height;
+    return { time: clamp(time, 0, SPAN), fraction: clamp(fraction, 0, 1) };
   }
 
-  /** Leaves only the axes. */
+  /** Clears the canvas and redraws the axes. */
   clear() {
     this.context.clearRect(0, 0, byId("plot").width, byId("plot").height);
     const corners = [
@@ -71,17 +71,17 @@ export class Chart {
     this.timeLabel("1 min", MINUTE, "center");
     this.timeLabel("2 min", SPAN, "right");
 
-    const beside = this.left - 9;
-    this.text("all", beside, this.y(1) + this.rem / 3, "right");
-    this.text("none", beside, this.y(0) - this.rem / 2, "right");
+    const labelX = this.left - 9;
+    this.text("all", labelX, this.y(1) + this.rem / 3, "right");
+    this.text("none", labelX, this.y(0) - this.rem / 2, "right");
   }
 
-  timeLabel(words, time, align) {
-    this.text(words, this.x(time), this.y(0) + 1.3 * this.rem, align);
+  timeLabel(label, time, align) {
+    this.text(label, this.x(time), this.y(0) + 1.3 * this.rem, align);
   }
 
-  /** Writes at a position in pixels, on a margin that sets the words off from the readers. */
-  text(words, x, y, align, color = "soft") {
+  /** Draws text at pixel coordinates, with a halo to keep it legible over the sprites. */
+  text(label, x, y, align, color = "soft") {
     const { context } = this;
     context.font = this.font;
     context.textAlign = align;
@@ -89,24 +89,24 @@ export class Chart {
 
     context.lineWidth = 7;
     context.strokeStyle = this.ink.sea;
-    context.strokeText(words, x, y);
+    context.strokeText(label, x, y);
 
     context.fillStyle = this.ink[color];
-    context.fillText(words, x, y);
+    context.fillText(label, x, y);
   }
 
-  /** Names a line, on a plate that hides the readers behind it. `x` and `y` are its center. */
-  tag(words, x, y) {
+  /** Draws a curve label on an opaque background, centered at pixel coordinates `x`, `y`. */
+  tag(label, x, y) {
     const { context, rem } = this;
     context.font = this.font;
-    const width = context.measureText(words).width + rem;
+    const width = context.measureText(label).width + rem;
 
     context.fillStyle = this.ink.sea;
     context.fillRect(x - width / 2, y - 0.75 * rem, width, 1.5 * rem);
-    this.text(words, x, y, "center", "ink");
+    this.text(label, x, y, "center", "ink");
   }
 
-  /** Joins points of `[time, share]`. */
+  /** Draws a polyline through `[time, fraction]` points. */
   stroke(points, { color = "ink", width = 5, dashes = [], opacity = 1 } = {}) {
     const { context } = this;
     context.save();
@@ -116,56 +116,56 @@ export class Chart {
     context.setLineDash(dashes);
 
     context.beginPath();
-    for (const [time, share] of points) context.lineTo(this.x(time), this.y(share));
+    for (const [time, fraction] of points) context.lineTo(this.x(time), this.y(fraction));
     context.stroke();
     context.restore();
   }
 
-  /** Draws shares by second, on a margin that sets them off from the readers. */
-  line(shares, options = {}) {
+  /** Plots one fraction per second, with a halo so the curve stands out from the sprites. */
+  line(fractions, options = {}) {
     const { width = 5, ...style } = options;
-    const points = [...shares.entries()].filter(([, share]) => share !== null);
+    const points = [...fractions.entries()].filter(([, fraction]) => fraction !== null);
     this.stroke(points, { color: "sea", width: width + 6 });
     this.stroke(points, { width, ...style });
   }
 
-  dot(time, share, radius, color) {
+  dot(time, fraction, radius, color) {
     this.context.fillStyle = this.ink[color];
     this.context.beginPath();
-    this.context.arc(this.x(time), this.y(share), radius, 0, 2 * Math.PI);
+    this.context.arc(this.x(time), this.y(fraction), radius, 0, 2 * Math.PI);
     this.context.fill();
   }
 
-  picture(name, time, share) {
+  picture(name, time, fraction) {
     const size = this.seatSize;
     const left = this.x(time) - size / 2;
-    const top = this.y(share) - size / 2;
+    const top = this.y(fraction) - size / 2;
     this.context.drawImage(this.sprites[name], left, top, size, size);
   }
 
-  /** The time in the middle of a column of seats. */
-  timeOf(column) {
+  /** Returns the time at the center of `column`, in seconds. */
+  columnTime(column) {
     return ((column + 0.5) / this.columns) * SPAN;
   }
 
-  /** Shows what a drawing means: dogs in the seats below it, cats above. */
+  /** Previews a prediction by filling the seats below the curve with dogs, the rest with cats. */
   seats(drawing, opacity) {
     this.context.globalAlpha = opacity;
     for (let column = 0; column < this.columns; column += 1) {
-      const time = this.timeOf(column);
-      const drawn = drawing?.[Math.round(time)] ?? null;
+      const time = this.columnTime(column);
+      const predicted = drawing?.[Math.round(time)] ?? null;
 
       for (let row = 0; row < this.rows; row += 1) {
-        const share = (row + 0.5) / this.rows;
-        if (drawn === null) this.dot(time, share, 1.7, "soft");
-        else this.picture(share < drawn ? "dog" : "cat", time, share);
+        const fraction = (row + 0.5) / this.rows;
+        if (predicted === null) this.dot(time, fraction, 1.7, "soft");
+        else this.picture(fraction < predicted ? "dog" : "cat", time, fraction);
       }
     }
     this.context.globalAlpha = 1;
   }
 }
 
-/** Gives the canvas a size in CSS pixels, and returns its context. */
+/** Resizes the canvas and returns a context scaled to CSS pixels. */
 function resizePlot(width, height, pixelRatio) {
   const canvas = byId("plot");
   canvas.width = width * pixelRatio;
@@ -187,6 +187,6 @@ function columnsForSquareSeats(width, height) {
   return COLUMN_COUNTS.toSorted((a, b) => distortion(a) - distortion(b))[0];
 }
 
-export function describeChart(words) {
-  byId("plot").setAttribute("aria-label", words);
+export function describeChart(description) {
+  byId("plot").setAttribute("aria-label", description);
 }

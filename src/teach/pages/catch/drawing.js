@@ -1,44 +1,44 @@
-// A drawing: the share of dogs that the player expects, for each second of the chart. A link
-// carries it as a code.
+// Builds, scores, and serializes the player's prediction. A drawing is an array with one entry per
+// second: the fraction of readers expected to see the dog. Share links embed it as a short code.
 
 import { shareOfDogs } from "./formulas.js";
 import { interpolate } from "./geometry.js";
 import { MINUTE } from "./trial.js";
 
-/** Seconds on the chart. */
+/** Length of the time axis, in seconds. */
 export const SPAN = 120;
 
-/** A code has a digit for every fourth second, with 64 levels. */
+/** The base64url alphabet. A code quantizes every fourth second of a drawing to one digit. */
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const HIGHEST_DIGIT = DIGITS.length - 1;
 const SECONDS_PER_DIGIT = 4;
 const CODE_LENGTH = SPAN / SECONDS_PER_DIGIT + 1;
 
-/** What a percentage point of mean distance from the true line costs. */
+/** Score penalty per percentage point of mean absolute error. */
 const POINTS_PER_PERCENT = 3;
 
-/** The values of a function of time, for each second. */
-export function eachSecond(share) {
-  return Array.from({ length: SPAN + 1 }, (_, time) => share(time));
+/** Samples `valueAt` once per second, from 0 through `SPAN`. */
+export function eachSecond(valueAt) {
+  return Array.from({ length: SPAN + 1 }, (_, time) => valueAt(time));
 }
 
-/** The drawing without any error. */
+/** Returns the theoretical curve for `ttl`, which a perfect prediction would match. */
 export function trueLine(ttl) {
   return eachSecond((time) => shareOfDogs(time, ttl));
 }
 
-/** The drawing that joins shares at equal distances. */
-export function drawingThrough(shares) {
+/** Builds a drawing by interpolating linearly between evenly spaced samples. */
+export function drawingThrough(fractions) {
   return eachSecond((time) => {
-    const index = (time / SPAN) * (shares.length - 1);
-    return interpolate(shares[Math.floor(index)], shares[Math.ceil(index)], index % 1);
+    const index = (time / SPAN) * (fractions.length - 1);
+    return interpolate(fractions[Math.floor(index)], fractions[Math.ceil(index)], index % 1);
   });
 }
 
-/** Fills the seconds that are null: straight between two strokes, level at both ends. */
+/** Fills null entries by linear interpolation, extending the first and last values to the edges. */
 export function withoutGaps(drawing) {
-  return drawing.map((share, time) => {
-    if (share !== null) return share;
+  return drawing.map((fraction, time) => {
+    if (fraction !== null) return fraction;
 
     const before = drawing.findLastIndex((other, at) => at < time && other !== null);
     const after = drawing.findIndex((other, at) => at > time && other !== null);
@@ -56,19 +56,19 @@ export function codeOf(drawing) {
   return code;
 }
 
-/** The drawing of a code; null if it is damaged. */
-export function drawingOf(code) {
+/** Parses a share link's code into a drawing. Returns null if the code is malformed. */
+export function decodeDrawing(code) {
   const levels = [...code].map((digit) => DIGITS.indexOf(digit));
   if (levels.length !== CODE_LENGTH || levels.includes(-1)) return null;
   return drawingThrough(levels.map((level) => level / HIGHEST_DIGIT));
 }
 
-/** From 0 to 100, for the true line. */
+/** Scores a drawing from 0 to 100, where 100 matches the true curve for a one-minute TTL. */
 export function pointsOf(drawing) {
-  let distance = 0;
-  for (const [time, share] of drawing.entries()) {
-    distance += Math.abs(share - shareOfDogs(time, MINUTE));
+  let totalError = 0;
+  for (const [time, fraction] of drawing.entries()) {
+    totalError += Math.abs(fraction - shareOfDogs(time, MINUTE));
   }
-  const meanInPercent = (100 * distance) / drawing.length;
-  return Math.round(Math.max(0, 100 - POINTS_PER_PERCENT * meanInPercent));
+  const meanErrorPercent = (100 * totalError) / drawing.length;
+  return Math.round(Math.max(0, 100 - POINTS_PER_PERCENT * meanErrorPercent));
 }

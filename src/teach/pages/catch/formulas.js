@@ -1,33 +1,33 @@
-// What readers see at any TTL: two formulas, and single readers. tests/browser/game/truth.test.js
-// compares all three with the engine.
+// Predicts what readers see at any TTL without running the engine, using two closed-form formulas
+// and a per-reader simulation. tests/browser/game/truth.test.js checks them against the engine.
 //
-// A cache fetches, keeps the copy for T seconds, and then waits 1/λ for the next read. So it has
-// one miss in 1 + λT reads (Jung, Berger and Balakrishnan, Modeling TTL-based Internet caches,
-// INFOCOM 2003).
+// A TTL cache is a renewal process: it fetches, serves hits for T seconds, and then waits 1/λ on
+// average for the next read. The miss ratio is 1 / (1 + λT), or 1 in 61 for λ = 1/s and T = 60 s
+// (Jung, Berger, and Balakrishnan, "Modeling TTL-based Internet Caches," INFOCOM 2003).
 
 import { CityCache } from "./cache.js";
 
 /** λ: reads per second in each city. */
 const READ_RATE = 1;
 
-/** The positions of the slider, in seconds. */
+/** TTL slider stops, in seconds. */
 export const TTLS = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
-/** The share of readers who see the dog `time` seconds after the change. */
+/** Returns the expected fraction of readers who see the dog `time` seconds after the write. */
 export function shareOfDogs(time, ttl) {
   return 1 - (READ_RATE * Math.max(0, ttl - time)) / readsPerFetch(ttl);
 }
 
-/** One of this many readers waits for Paris, because their city has no valid copy. */
+/** Returns the mean number of reads per cache miss. Only a miss has to wait for Paris. */
 export function readsPerFetch(ttl) {
   return 1 + READ_RATE * ttl;
 }
 
 /**
- * A generator of numbers in [0, 1): Mulberry32 (T. Ettinger, public domain). It has a seed, so that
- * everybody in a class gets the same picture.
+ * Creates a Mulberry32 PRNG (T. Ettinger, public domain) that yields numbers in [0, 1). Seeding it
+ * gives every student in a class the same chart.
  */
-export function randomNumbers(seed) {
+export function seededRandom(seed) {
   let state = seed;
   return () => {
     state = (state + 0x6d2b79f5) | 0;
@@ -37,16 +37,16 @@ export function randomNumbers(seed) {
   };
 }
 
-/** Seconds until the next read of a city. */
+/** Samples an exponential interarrival time for a city's reads, in seconds. */
 function randomGap(random) {
   return -Math.log(1 - random()) / READ_RATE;
 }
 
-/** The answer to a reader. Each has a city of their own, so that a thousand show the mean. */
-export function answerToReader(number, time, ttl) {
-  const random = randomNumbers(number * 7919 + 17);
+/** Simulates one reader's read. Readers get independent caches, so together they show the mean. */
+export function answerToReader(readerId, time, ttl) {
+  const random = seededRandom(readerId * 7919 + 17);
 
-  // The change does not wait for caches: it falls anywhere in the cycle of fetches.
+  // Randomize the phase, since the write can land anywhere in the cache's refresh cycle.
   const cycle = ttl + 1 / READ_RATE;
   const storedAt = -(3 + random()) * cycle;
   const cache = new CityCache(ttl, { picture: "cat", storedAt });

@@ -1,16 +1,16 @@
-// The ways out of the game: to the lessons and to the playground.
+// Links from the game to the lessons and the playground.
 
 import { byId, h } from "../common/dom.js";
 
 /**
- * `playground` is its address, or null if this page is alone. `lessons` has the title of each
- * lesson by its name. mod.rs writes them.
+ * Link targets, embedded by mod.rs. `playground` is a URL, or null on a standalone page. `lessons`
+ * maps lesson names to titles.
  */
 export const LINKS = JSON.parse(byId("links-out").textContent);
 
 export const HAS_PLAYGROUND = LINKS.playground !== null;
 
-/** The lessons that continue the game. */
+/** Follow-up lessons suggested at the end of the game. */
 export const CACHE_LESSONS = [
   "05-what-a-ttl-costs",
   "06-deleted-file",
@@ -18,19 +18,19 @@ export const CACHE_LESSONS = [
   "08-my-own-write",
 ];
 
-/** A list item with the title of a lesson; a link if the page has a playground. */
+/** Renders a lesson title as a list item, linked if the playground is available. */
 export function lessonItem(name) {
-  const words = [h("small", {}, `Lesson ${parseInt(name, 10)} `), LINKS.lessons[name]];
-  if (!HAS_PLAYGROUND) return h("li", {}, h("span", {}, words));
-  return h("li", {}, h("a", { href: `${LINKS.playground}#${name}` }, words));
+  const label = [h("small", {}, `Lesson ${parseInt(name, 10)} `), LINKS.lessons[name]];
+  if (!HAS_PLAYGROUND) return h("li", {}, h("span", {}, label));
+  return h("li", {}, h("a", { href: `${LINKS.playground}#${name}` }, label));
 }
 
-/** Fills the menu "Go deeper". */
+/** Populates the "Go deeper" menu, or hides it if there is nothing to link to. */
 export function showDeeperLessons(names) {
-  const shown = HAS_PLAYGROUND ? names : [];
-  byId("deeper").hidden = shown.length === 0;
+  const lessons = HAS_PLAYGROUND ? names : [];
+  byId("deeper").hidden = lessons.length === 0;
   byId("deeper").open = false;
-  byId("lessons").replaceChildren(...shown.map(lessonItem));
+  byId("lessons").replaceChildren(...lessons.map(lessonItem));
 }
 
 export function addPlaygroundLink() {

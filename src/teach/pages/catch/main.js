@@ -1,8 +1,8 @@
-// The order of the scenes, and their addresses: `#why`, `#change/CODE` with a friend's drawing, and
-// `#class/CODE,CODE`.
+// Game entry point and hash router. The URL fragment selects a scene (`#why`) and can carry a
+// friend's drawing (`#change/CODE`) or a whole class's drawings (`#class/CODE,CODE`).
 
 import { byId, dropFocus, h } from "../common/dom.js";
-import { drawingOf } from "./drawing.js";
+import { decodeDrawing } from "./drawing.js";
 import { HAS_PLAYGROUND, LINKS, addPlaygroundLink, showDeeperLessons } from "./links.js";
 import { buildMap, clearMap, layOutMap } from "./map.js";
 import { listenForSkips, stopMotion } from "./motion.js";
@@ -20,7 +20,7 @@ import { OPENING_SCENES, go, player, watchInputDevice } from "./stage.js";
 
 const GAME_TITLE = "Catch the old value";
 
-/** `view` is the element of the stage that a scene uses. `lessons` go deeper. */
+/** Scenes in play order. `view` is the stage element to show; `lessons` populates "Go deeper". */
 const SCENES = {
   change: { title: "Change your picture", view: "map", play: playChange },
   ask: { title: "Ask a city", view: "map", play: playAsk },
@@ -54,21 +54,21 @@ const SCENES = {
   end: { title: "What comes next", view: "ending", play: playEnd },
 };
 
-const IS_PRESENTED = new URLSearchParams(location.search).has("present");
+const IS_PRESENTER_MODE = new URLSearchParams(location.search).has("present");
 
-/** The scenes that dots and keys lead through. Only a teacher collects drawings. */
-const ORDER = Object.keys(SCENES).filter((id) => id !== "class" || IS_PRESENTED);
+/** Scene order for the progress dots and keyboard. Only presenters get the class scene. */
+const ORDER = Object.keys(SCENES).filter((id) => id !== "class" || IS_PRESENTER_MODE);
 
-/** Presenters send Page Up and Page Down. */
+/** Presentation remotes send Page Up and Page Down. */
 const PAGE_STEPS = { PageUp: -1, PageDown: 1 };
 const ARROW_STEPS = { ArrowLeft: -1, ArrowRight: 1 };
 
-/** The first scene is on the screen before the engine loads. */
+/** Delay before loading the engine, so the first scene renders first. */
 const ENGINE_DELAY_MS = 300;
 
-/** A scene while it plays. Its listeners end with it. */
+/** The active scene. Listeners added with `listen` are removed when it closes. */
 class Scene {
-  /** `data` follows the name of the scene in the address. */
+  /** Creates a scene for the URL fragment `#id/data`. */
   constructor(id, data) {
     this.id = id;
     this.data = data;
@@ -80,7 +80,7 @@ class Scene {
     target.addEventListener(type, listener, { signal: this.ended.signal });
   }
 
-  /** Calls `layOut` now, and after each change of size or colors. */
+  /** Calls `layOut` immediately and again on every resize or theme change. */
   onLayout(layOut) {
     this.layOut = layOut;
     layOut();
@@ -112,9 +112,9 @@ function closeScene() {
   stopMotion();
   clearMap();
 
-  // What is hidden now must not keep the focus.
+  // Don't leave focus on an element that is about to be hidden.
   dropFocus();
-  for (const part of ["extra", "acts", "knots"]) byId(part).replaceChildren();
+  for (const id of ["extra", "acts", "knots"]) byId(id).replaceChildren();
 }
 
 function showDots(currentId) {
@@ -128,27 +128,27 @@ function showDots(currentId) {
   byId("dots").replaceChildren(...dots);
 
   const isOpening = [...visited].every((id) => OPENING_SCENES.includes(id));
-  document.body.classList.toggle("early", isOpening && !IS_PRESENTED);
+  document.body.classList.toggle("early", isOpening && !IS_PRESENTER_MODE);
 }
 
-function followAddress() {
+function routeFromHash() {
   const [id, data = ""] = location.hash.slice(1).split("/");
   const isScene = Object.hasOwn(SCENES, id);
 
-  // Links that the playground has shared name a scenario.
+  // An unknown fragment may be a scenario link shared from the playground, so redirect there.
   if (id && !isScene && HAS_PLAYGROUND) {
     location.replace(LINKS.playground + location.search + location.hash);
     return;
   }
 
-  if (id !== "class") player.friend = drawingOf(data) ?? player.friend;
+  if (id !== "class") player.friend = decodeDrawing(data) ?? player.friend;
   openScene(isScene ? id : "change", data);
 }
 
-function turnScene(event) {
+function handleNavigationKey(event) {
   if (event.altKey || event.ctrlKey || event.metaKey) return;
 
-  // Sliders and fields keep their arrow keys.
+  // Don't steal arrow keys from sliders and text fields.
   const isInField = event.target.matches("input, textarea");
   const steps = isInField ? PAGE_STEPS : { ...PAGE_STEPS, ...ARROW_STEPS };
   const step = steps[event.key];
@@ -168,24 +168,24 @@ async function loadEngine() {
   try {
     await simulation.load();
   } catch {
-    // The page is complete without it: the rule in cache.js answers.
+    // The engine is optional. The game falls back to the model in cache.js.
   }
 }
 
 function startGame() {
-  document.documentElement.classList.toggle("present", IS_PRESENTED);
+  document.documentElement.classList.toggle("present", IS_PRESENTER_MODE);
   addPlaygroundLink();
   buildMap();
 
   watchInputDevice();
   listenForSkips();
-  if (IS_PRESENTED) addEventListener("keydown", turnScene);
-  addEventListener("hashchange", followAddress);
+  if (IS_PRESENTER_MODE) addEventListener("keydown", handleNavigationKey);
+  addEventListener("hashchange", routeFromHash);
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", layOut);
-  // Deferred, because a scene may change sizes that the observer is reporting.
+  // Wait a frame to avoid a ResizeObserver loop, since layout can itself resize the stage.
   new ResizeObserver(() => requestAnimationFrame(layOut)).observe(byId("stage"));
 
-  followAddress();
+  routeFromHash();
   if (LINKS.has_engine) addEventListener("load", () => setTimeout(loadEngine, ENGINE_DELAY_MS));
 }
 

@@ -1,30 +1,30 @@
-// The world map: land, cities, and a cable from each city to Paris.
+// Renders the world map, with a cable from each city to the origin in Paris.
 //
-// Nothing travels from city to city, and Paris sends nothing by itself: a picture moves only as
-// the reply to a question. The map must not suggest anything else.
+// The system is pull-only: cities never talk to each other, and Paris never pushes updates. To
+// avoid implying otherwise, animate a picture only as the response to a request.
 
 import { byId, h, s } from "../common/dom.js";
 import { landRings } from "../common/globe.js";
 import { pictureInParis } from "./cache.js";
 import { arcPoints, clamp, pathThrough, pointAlong } from "./geometry.js";
-import { glide, isMotionWanted } from "./motion.js";
+import { glide, shouldAnimate } from "./motion.js";
 import { projection } from "./projection.js";
 import { glyph } from "./stage.js";
 import { CACHES, MINUTE, PARIS, LOCATIONS, answerAt, cityName, secondsLeft } from "./trial.js";
 
 const LAND_RINGS = landRings();
 
-/** Points along a cable. */
+/** Number of vertices in each cable's polyline. */
 const CABLE_POINTS = 41;
 
-/** Where a cable is cut, as a part of its way from Paris. Near Paris, cables are close together. */
-const CUT_PART = 0.6;
+/** Cut position, as a fraction of the way from Paris. Cables are too crowded near Paris. */
+const CUT_POSITION = 0.6;
 
-/** Pixels between the name of a city and the edge of the screen. */
+/** Minimum gap between a city label and the screen edge, in pixels. */
 const NAME_MARGIN = 6;
 
-/** What screen readers say about a city. */
-const PICTURE_WORDS = {
+/** Screen reader text for each city state. */
+const PICTURE_LABELS = {
   cat: "shows the cat",
   dog: "shows the dog",
   none: "refuses to answer",
@@ -32,11 +32,11 @@ const PICTURE_WORDS = {
 };
 
 export const map = {
-  /** The scene's reaction to a tap on a city. */
+  /** City click handler, set by the current scene. */
   onCity: null,
-  /** The city whose cable is cut. */
+  /** The city whose cable is cut, or null. */
   cut: null,
-  /** By city: its position in pixels, its button, and `{ path, points }` of its cable. */
+  /** Pixel positions, buttons, and cables (`{ path, points }`), each keyed by city. */
   at: {},
   cities: {},
   cables: {},
@@ -98,7 +98,7 @@ export function place(element, point) {
   element.style.top = `${y}px`;
 }
 
-/** Removes what a scene has added. Pictures stay, so that a change between scenes is visible. */
+/** Resets per-scene map state. Pictures remain so the player can see them change across scenes. */
 export function clearMap() {
   map.onCity = null;
   for (const city of Object.values(map.cities)) city.className = "city";
@@ -108,41 +108,41 @@ export function clearMap() {
   showSwipe([]);
 }
 
-/** Shows a key of `PICTURE_WORDS` in a city; null is a city that nobody has asked. */
+/** Sets a city's picture to a `PICTURE_LABELS` key, or to null if it hasn't been queried yet. */
 export function showPicture(city, picture) {
   const element = map.cities[city];
   const name = city === PARIS ? "You, in Paris" : cityName(city);
-  element.setAttribute("aria-label", `${name}: ${PICTURE_WORDS[picture] ?? "not asked yet"}`);
+  element.setAttribute("aria-label", `${name}: ${PICTURE_LABELS[picture] ?? "not asked yet"}`);
 
   if (picture === null) {
     delete element.dataset.picture;
     return;
   }
-  const before = element.dataset.picture;
-  if (picture === before) return;
+  const previous = element.dataset.picture;
+  if (picture === previous) return;
 
   element.dataset.picture = picture;
   const face = element.querySelector(".face");
   face.replaceChildren(glyph(picture));
-  if (before && isMotionWanted()) {
+  if (previous && shouldAnimate()) {
     face.animate({ transform: ["none", "rotateY(90deg) scale(1.15)", "none"] }, 550);
   }
 }
 
-/** Shows all cities at a time of the trial. A ring is the time for which a copy stays valid. */
+/** Renders every city as of `time` in the trial, with a ring for each cache's remaining TTL. */
 export function showWorld(time) {
   showPicture(PARIS, pictureInParis(time));
   for (const city of CACHES) {
-    const answer = answerAt(city, time);
-    showPicture(city, answer.picture);
+    const response = answerAt(city, time);
+    showPicture(city, response.picture);
 
-    const partLeft = secondsLeft(answer, time) / MINUTE;
+    const fractionLeft = secondsLeft(response, time) / MINUTE;
     map.cities[city].classList.add("kept");
-    map.cities[city].style.setProperty("--left", partLeft.toFixed(3));
+    map.cities[city].style.setProperty("--left", fractionLeft.toFixed(3));
   }
 }
 
-/** Gives a class to these cities, and takes it from the others. */
+/** Adds `className` to `cities` and removes it from all other cities. */
 export function markCities(className, cities) {
   for (const [city, element] of Object.entries(map.cities)) {
     element.classList.toggle(className, cities.includes(city));
@@ -150,10 +150,10 @@ export function markCities(className, cities) {
 }
 
 export function cutPoint(city) {
-  return pointAlong(map.cables[city].points, CUT_PART);
+  return pointAlong(map.cables[city].points, CUT_POSITION);
 }
 
-/** Shows the cable of a city as cut; null heals it. */
+/** Marks `cutCity`'s cable as cut. Pass null to restore it. */
 export function showCut(cutCity) {
   map.cut = cutCity;
   for (const city of CACHES) map.cables[city].path.classList.toggle("cut", city === cutCity);
@@ -163,26 +163,26 @@ export function showCut(cutCity) {
   if (cutCity !== null) place(byId("cut"), cutPoint(cutCity));
 }
 
-/** Shows the trail of a finger, or a hint that imitates one. */
+/** Draws the player's swipe trail, or a demo swipe if `isHint` is set. */
 export function showSwipe(points, { isHint = false } = {}) {
   byId("slash").setAttribute("d", pathThrough(points));
   byId("slash").classList.toggle("hint", isHint);
 }
 
-/** A question travels from a city to Paris, and the picture returns. A cut stops the question. */
+/** Animates a round trip from `city` to Paris. On a cut cable, the request stops at the cut. */
 export async function askParis(city, picture, duration) {
   if (city === map.cut) {
-    await fly("question", city, { from: 1, to: CUT_PART, duration });
+    await fly("question", city, { from: 1, to: CUT_POSITION, duration });
     return;
   }
   await fly("question", city, { from: 1, to: 0, duration: duration / 2 });
   await fly(picture, city, { from: 0, to: 1, duration: duration / 2 });
 }
 
-/** Moves a glyph along the cable of a city. 0 is Paris, and 1 the city. */
+/** Animates a glyph along `city`'s cable. Positions run from 0 (Paris) to 1 (the city). */
 async function fly(name, city, { from, to, duration }) {
   const element = h("span", { class: "flying" }, glyph(name));
-  const moveTo = (part) => place(element, pointAlong(map.cables[city].points, part));
+  const moveTo = (position) => place(element, pointAlong(map.cables[city].points, position));
 
   moveTo(from);
   byId("crowd").append(element);

@@ -1,5 +1,5 @@
-// Time on the screen. Whatever the player would have to wait for runs in `animate`, and can be
-// skipped. With reduced motion, each movement ends at once.
+// Skippable, cancelable animations. Wrap anything that makes the player wait in `animate` so they
+// can skip it. Under `prefers-reduced-motion`, every tween finishes immediately.
 
 import { byId } from "../common/dom.js";
 import { clamp, interpolate } from "./geometry.js";
@@ -7,28 +7,28 @@ import { leadIfIdle } from "./stage.js";
 
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** A tab in the background gets no frames; it continues where it was. */
-const LONGEST_FRAME_SECONDS = 0.1;
+/** Caps the frame delta so a background tab, which gets no frames, resumes where it left off. */
+const MAX_FRAME_SECONDS = 0.1;
 
 const motion = {
-  /** Counts calls of `stopMotion`; a movement belongs to one value. */
-  number: 0,
+  /** Incremented by `stopMotion`. Frame loops from earlier generations exit. */
+  generation: 0,
   isSkipped: false,
 };
 
-/** Ends all movements. Their promises never resolve, so the animation that awaits them ends too. */
+/** Cancels all tweens. Their promises never settle, so code that awaits them never resumes. */
 export function stopMotion() {
-  motion.number += 1;
+  motion.generation += 1;
   endAnimation();
   for (const flying of document.querySelectorAll(".flying")) flying.remove();
 }
 
-/** Runs an asynchronous function that awaits movements, in place of the previous one. */
-export async function animate(movements) {
+/** Cancels the current animation, then runs the async `sequence` with the Skip button showing. */
+export async function animate(sequence) {
   stopMotion();
   byId("skip").hidden = false;
   leadIfIdle(byId("skip"));
-  await movements();
+  await sequence();
   endAnimation();
 }
 
@@ -42,12 +42,12 @@ function isAnimating() {
   return !byId("skip").hidden;
 }
 
-/** Lets the remaining movements of the animation end at once, so that its result is the same. */
+/** Fast-forwards the remaining tweens, so the animation still reaches its final state. */
 function skipAnimation() {
   if (isAnimating()) motion.isSkipped = true;
 }
 
-/** The button, Escape, and a tap on the picture all skip. */
+/** Lets the player skip an animation with the Skip button, Escape, or a tap on the stage. */
 export function listenForSkips() {
   byId("skip").addEventListener("click", skipAnimation);
   addEventListener("keydown", (event) => {
@@ -62,49 +62,49 @@ export function listenForSkips() {
   byId("stage").addEventListener("click", skipInsteadOfTap, { capture: true });
 }
 
-export function isMotionWanted() {
+export function shouldAnimate() {
   return !reducedMotion.matches && !motion.isSkipped;
 }
 
-/** Calls `step` with the seconds since the last frame, for as long as it returns true. */
+/** Calls `step` every frame with the frame delta in seconds, until it returns false. */
 export function eachFrame(step) {
-  const { number } = motion;
+  const { generation } = motion;
   let last = performance.now();
 
   function frame(now) {
-    if (number !== motion.number) return;
-    const elapsed = clamp((now - last) / 1000, 0, LONGEST_FRAME_SECONDS);
+    if (generation !== motion.generation) return;
+    const delta = clamp((now - last) / 1000, 0, MAX_FRAME_SECONDS);
     last = now;
-    if (step(elapsed)) requestAnimationFrame(frame);
+    if (step(delta)) requestAnimationFrame(frame);
   }
   requestAnimationFrame(frame);
 }
 
-/** Calls `show` in each frame with the seconds that have passed, and last with `duration`. */
-export async function elapse(duration, show) {
-  if (isMotionWanted()) {
-    let passed = 0;
+/** Calls `render` every frame with the total elapsed seconds, ending with exactly `duration`. */
+export async function elapse(duration, render) {
+  if (shouldAnimate()) {
+    let elapsed = 0;
     await new Promise((resolve) => {
-      eachFrame((elapsed) => {
-        passed += elapsed;
-        if (passed >= duration || !isMotionWanted()) {
+      eachFrame((delta) => {
+        elapsed += delta;
+        if (elapsed >= duration || !shouldAnimate()) {
           resolve();
           return false;
         }
-        show(passed);
+        render(elapsed);
         return true;
       });
     });
   }
-  show(duration);
+  render(duration);
 }
 
-/** Calls `show` with values that move from `from` to exactly `to`, slowly at both ends. */
-export async function glide(from, to, duration, show) {
-  await elapse(duration, (passed) => {
-    const part = passed / duration;
-    const eased = part * part * (3 - 2 * part);
-    show(part < 1 ? interpolate(from, to, eased) : to);
+/** Tweens a value over `duration` seconds with smoothstep easing, ending exactly on `to`. */
+export async function glide(from, to, duration, render) {
+  await elapse(duration, (elapsed) => {
+    const t = elapsed / duration;
+    const eased = t * t * (3 - 2 * t);
+    render(t < 1 ? interpolate(from, to, eased) : to);
   });
 }
 

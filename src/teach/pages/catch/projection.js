@@ -1,12 +1,12 @@
-// From longitude and latitude to pixels, so that all cities fit into the stage.
+// Projects the world map so that every city fits on the stage.
 
 import { equalEarth } from "../common/globe.js";
 import { LOCATIONS } from "./trial.js";
 
-/** A stage with a lower ratio of width to height is upright. */
-const UPRIGHT_RATIO = 1.25;
+/** Aspect ratio (width / height) below which the map uses the portrait layout. */
+const PORTRAIT_RATIO = 1.25;
 
-/** A function from longitude and latitude to a point in a stage of this size. */
+/** Returns a function that maps longitude and latitude to pixels on a stage of the given size. */
 export function projection(width, height) {
   const { project, marginX, marginY, middle } = mapStyle(width, height);
   const [west] = project(LOCATIONS.SFO.longitude, LOCATIONS.SFO.latitude);
@@ -28,13 +28,14 @@ export function projection(width, height) {
 }
 
 /**
- * Equal Earth would be a flat strip on an upright screen. A stretched map keeps cities apart.
+ * Picks the projection and margins. Equal Earth would shrink to a thin strip in portrait, so that
+ * layout stretches the map vertically to keep cities apart.
  *
- * Margins are in pixels, for both sides together. `middle` is a part of the height; words and
- * buttons need room below the map.
+ * Each margin is the total for both sides, in pixels. `middle` is the map's center as a fraction of
+ * the height. It is under 0.5 to leave room for captions and buttons below.
  */
 function mapStyle(width, height) {
-  if (width / height >= UPRIGHT_RATIO) {
+  if (width / height >= PORTRAIT_RATIO) {
     return { project: equalEarth, marginX: 140, marginY: Math.min(150, height / 3), middle: 0.49 };
   }
   const stretch = width < 620 ? 1.8 : 1.4;

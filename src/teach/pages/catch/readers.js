@@ -1,25 +1,25 @@
-// A thousand readers on the chart. Dogs lie on the floor and cats hang from the ceiling, so they
-// meet at the true line.
+// Arranges 1,000 readers as a stacked pictogram. Dogs stack up from the bottom and cats down from
+// the top, so the boundary between them traces the true curve.
 
 import { READERS } from "./chart.js";
-import { randomNumbers } from "./formulas.js";
+import { seededRandom } from "./formulas.js";
 import { interpolate } from "./geometry.js";
-import { isMotionWanted } from "./motion.js";
+import { shouldAnimate } from "./motion.js";
 import { simulation, timeOfReader } from "./simulation.js";
 
-/** How fast readers move: the distance to the seat shrinks by a factor of e this often a second. */
+/** Exponential decay rate of a reader's distance to its seat, per second. */
 const SEATING_RATE = 9;
 
-/** A reader who is closer to the seat, as a part of the chart's height, has arrived. */
+/** Distance from its seat at which a reader stops moving, as a fraction of the chart height. */
 const SEATED_DISTANCE = 0.0005;
 
 export class Readers {
-  /** A column has the readers of the same few seconds. They fall in a random order. */
+  /** Bins readers into columns by read time and shuffles the order in which they fall. */
   constructor(chart, ttl) {
     this.chart = chart;
     this.all = [];
 
-    const random = randomNumbers(5);
+    const random = seededRandom(5);
     for (let number = 0; number < READERS; number += 1) {
       this.all.push({
         number,
@@ -27,8 +27,8 @@ export class Readers {
         time: timeOfReader(number),
         order: random(),
         answer: null,
-        // The present height and that of the seat; null before the reader has landed.
-        share: null,
+        // Current and target heights, from 0 to 1. Both are null until the reader lands.
+        fraction: null,
         target: null,
       });
     }
@@ -40,40 +40,44 @@ export class Readers {
     for (const reader of this.all) reader.answer = simulation.answerTo(reader.number, ttl);
   }
 
-  /** Gives seats to the first `count` readers. Newcomers start at `start(reader)`, or seated. */
+  /** Assigns seats to the first `count` readers. New ones appear at `start(reader)`, if given. */
   seat(count = READERS, start = null) {
     const { columns, rows } = this.chart;
-    const taken = { dog: Array(columns).fill(0), cat: Array(columns).fill(0) };
+    const seatCounts = { dog: Array(columns).fill(0), cat: Array(columns).fill(0) };
 
     for (const reader of this.all.slice(0, count)) {
       const { picture } = reader.answer;
-      const depth = (taken[picture][reader.column] + 0.5) / rows;
-      taken[picture][reader.column] += 1;
+      const depth = (seatCounts[picture][reader.column] + 0.5) / rows;
+      seatCounts[picture][reader.column] += 1;
 
       reader.target = picture === "dog" ? depth : 1 - depth;
-      reader.share ??= start ? start(reader) : reader.target;
+      reader.fraction ??= start ? start(reader) : reader.target;
     }
   }
 
-  /** Moves the readers for `elapsed` seconds. Returns whether some were still on their way. */
+  /** Advances the animation by `elapsed` seconds. Returns whether any reader moved. */
   move(elapsed) {
-    const part = isMotionWanted() ? 1 - Math.exp(-SEATING_RATE * elapsed) : 1;
+    const t = shouldAnimate() ? 1 - Math.exp(-SEATING_RATE * elapsed) : 1;
     let isMoving = false;
 
     for (const reader of this.all) {
-      if (reader.share === null) continue;
-      if (Math.abs(reader.target - reader.share) <= SEATED_DISTANCE) continue;
-      reader.share = interpolate(reader.share, reader.target, part);
+      if (reader.fraction === null) continue;
+      if (Math.abs(reader.target - reader.fraction) <= SEATED_DISTANCE) continue;
+      reader.fraction = interpolate(reader.fraction, reader.target, t);
       isMoving = true;
     }
     return isMoving;
   }
 
   paint({ showsWaiting = false } = {}) {
-    for (const { answer, column, share } of this.all) {
-      if (share === null) continue;
+    for (const { answer, column, fraction } of this.all) {
+      if (fraction === null) continue;
       const isWaiting = showsWaiting && answer.source === "paris";
-      this.chart.picture(isWaiting ? "wait" : answer.picture, this.chart.timeOf(column), share);
+      this.chart.picture(
+        isWaiting ? "wait" : answer.picture,
+        this.chart.columnTime(column),
+        fraction,
+      );
     }
   }
 }

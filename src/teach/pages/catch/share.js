@@ -1,10 +1,10 @@
-// Sends the player's drawing as a link. The page has no server, so the link contains the drawing.
+// Shares the player's drawing. There's no server to store it, so it's encoded in the link.
 
 import { byId, h } from "../common/dom.js";
 import { codeOf } from "./drawing.js";
 import { player } from "./stage.js";
 
-/** A file has no host name. */
+/** The empty hostname matches `file:` URLs. */
 const LOCAL_HOSTS = ["", "localhost", "127.0.0.1", "[::1]"];
 
 export async function sendDrawing() {
@@ -18,13 +18,13 @@ export async function sendDrawing() {
       return;
     }
     await navigator.clipboard.writeText(link);
-    sayAboutLink("Link copied.");
+    showLinkStatus("Link copied.");
   } catch {
-    sayAboutLink("Copy the link below.");
+    showLinkStatus("Copy the link below.");
   }
 }
 
-/** For browsers that allow neither sharing nor copying. */
+/** Shows the link in a text field, in case the browser blocks both sharing and the clipboard. */
 function showLinkField(link) {
   const label = "Link to your drawing";
   const field = h("input", { id: "link", readonly: true, value: link, "aria-label": label });
@@ -33,8 +33,8 @@ function showLinkField(link) {
   field.select();
 }
 
-function sayAboutLink(words) {
-  byId("sub").replaceChildren(words);
+function showLinkStatus(message) {
+  byId("sub").replaceChildren(message);
   if (LOCAL_HOSTS.includes(location.hostname)) {
     byId("sub").append(" It opens only on this computer.");
   }

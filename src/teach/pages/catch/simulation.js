@@ -1,5 +1,5 @@
-// The thousand readers as the engine simulates them. It loads behind the first scene. Until it has
-// answered, and in a page without an engine, the rule in cache.js answers.
+// Simulates the 1,000 readers. The engine loads in the background during the first scene. Until its
+// results arrive, or if the page has no engine, the game falls back to the model in cache.js.
 
 import { createEngine, engineParts } from "../engine/engine.js";
 import { READERS } from "./chart.js";
@@ -8,28 +8,28 @@ import { answerToReader } from "./formulas.js";
 import { player } from "./stage.js";
 import { MINUTE, PARIS, TOKYO } from "./trial.js";
 
-/** Seconds after the change at which a reader looks. */
-export function timeOfReader(number) {
-  return ((number + 0.5) / READERS) * SPAN;
+/** Returns when a reader loads their picture, in seconds after the write. */
+export function timeOfReader(index) {
+  return ((index + 0.5) / READERS) * SPAN;
 }
 
 /**
- * All pictures change at once, and each reader looks at their own. src/teach/playground/readers.toml has
- * the rest of the scenario.
+ * Builds a CSV trace with one key per reader. Each key is written at time 0 and read once. The rest
+ * of the scenario is in src/teach/playground/readers.toml.
  */
 function readersTrace() {
-  let changes = "";
+  let writes = "";
   let reads = "";
-  for (let number = 0; number < READERS; number += 1) {
-    const ms = Math.round(1000 * timeOfReader(number));
-    changes += `0,${PARIS},picture-${number},write\n`;
-    reads += `${ms},${TOKYO},picture-${number},read\n`;
+  for (let index = 0; index < READERS; index += 1) {
+    const ms = Math.round(1000 * timeOfReader(index));
+    writes += `0,${PARIS},picture-${index},write\n`;
+    reads += `${ms},${TOKYO},picture-${index},read\n`;
   }
-  return `time,location,key,operation\n${changes}${reads}`;
+  return `time,location,key,operation\n${writes}${reads}`;
 }
 
-/** A read of the engine in the form of `CityCache.read`. Only the way to Paris takes time. */
-function answerOfEngine([version, latency]) {
+/** Converts an engine read to the `CityCache.read` format. Nonzero latency means a cache miss. */
+function parseEngineRead([version, latency]) {
   return {
     picture: version > 0 ? "dog" : "cat",
     source: latency > 0 ? "paris" : "memory",
@@ -38,7 +38,7 @@ function answerOfEngine([version, latency]) {
 
 export const simulation = {
   engine: null,
-  /** By TTL, the answer to each reader. */
+  /** Maps each simulated TTL to its responses, indexed by reader. */
   answers: new Map(),
   isRunning: false,
 
@@ -48,8 +48,8 @@ export const simulation = {
   },
 
   /**
-   * Simulates the TTL of the player, and announces the answers. While the slider moves, only its
-   * last position counts.
+   * Simulates the player's TTL and fires a `simulated` event. Slider moves during a run are
+   * coalesced, so only the latest TTL runs next.
    */
   async follow() {
     if (!this.engine || this.isRunning) return;
@@ -58,23 +58,23 @@ export const simulation = {
     for (let ttl = this.missingTtl(); ttl !== undefined; ttl = this.missingTtl()) {
       const { reads } = await this.engine.ask({ request: "reads", ttl, trace: readersTrace() });
       if (!reads) {
-        // For example, the server has ended. The rule continues.
+        // The request failed (the server may have exited), so fall back to cache.js.
         this.engine = null;
         break;
       }
-      this.answers.set(ttl, reads.map(answerOfEngine));
+      this.answers.set(ttl, reads.map(parseEngineRead));
       dispatchEvent(new Event("simulated"));
     }
     this.isRunning = false;
   },
 
-  /** A TTL that a scene shows, and that the engine has not simulated. */
+  /** Returns a TTL that a scene needs but that hasn't been simulated yet, if any. */
   missingTtl() {
     return [MINUTE, player.ttl].find((ttl) => !this.answers.has(ttl));
   },
 
-  answerTo(number, ttl) {
-    if (this.answers.has(ttl)) return this.answers.get(ttl)[number];
-    return answerToReader(number, timeOfReader(number), ttl);
+  answerTo(index, ttl) {
+    if (this.answers.has(ttl)) return this.answers.get(ttl)[index];
+    return answerToReader(index, timeOfReader(index), ttl);
   },
 };

@@ -1,4 +1,4 @@
-// The slider for the time to live, with its label and the goals that the player can meet with it.
+// The TTL slider and the player's goal checklist.
 
 import { byId, h } from "../common/dom.js";
 import { counted } from "../common/format.js";
@@ -6,11 +6,11 @@ import { TTLS } from "./formulas.js";
 import { glyph, lead, player } from "./stage.js";
 
 /**
- * Adds the slider to the page, and calls `show` with the TTL now and after each move.
+ * Adds the slider to the page. Calls `onChange(ttl)` immediately and whenever the slider moves.
  *
- * Each goal is `{ words, isMetBy(ttl) }`. The button `next` stands out when all are met.
+ * Goals have the shape `{ words, isMetBy(ttl) }`. Meeting all of them highlights the Next button.
  */
-export function addTtlSlider(goals, show) {
+export function addTtlSlider(goals, onChange) {
   const label = h("label", { for: "ttl" });
   const goalList = h("ul", { id: "goals", "aria-label": "Goals" });
   const slider = h("input", {
@@ -30,14 +30,14 @@ export function addTtlSlider(goals, show) {
     slider.setAttribute("aria-valuetext", duration);
 
     goalList.replaceChildren(...goals.map((goal) => goalItem(goal, ttl)));
-    const areAllMet = goals.every((goal) => goal.isMetBy(ttl));
-    byId("next").classList.toggle("quiet", !areAllMet);
-    show(ttl);
+    const allMet = goals.every((goal) => goal.isMetBy(ttl));
+    byId("next").classList.toggle("quiet", !allMet);
+    onChange(ttl);
   }
 
-  const shortest = h("span", { "aria-hidden": "true" }, `${TTLS[0]} s`);
-  const longest = h("span", { "aria-hidden": "true" }, `${TTLS.at(-1)} s`);
-  const range = h("div", { class: "range" }, shortest, slider, longest);
+  const minLabel = h("span", { "aria-hidden": "true" }, `${TTLS[0]} s`);
+  const maxLabel = h("span", { "aria-hidden": "true" }, `${TTLS.at(-1)} s`);
+  const range = h("div", { class: "range" }, minLabel, slider, maxLabel);
   byId("extra").append(goalList, h("div", { class: "slider" }, label, range));
 
   slider.addEventListener("input", update);

@@ -1,12 +1,12 @@
-// The pictures of the thousand readers. They are simpler than the glyphs, because they are small.
+// Sprites for the 1,000 readers: simplified glyphs that stay legible at small sizes.
 
 import { h } from "../common/dom.js";
 
-/** The paths are in a square of this size. */
+/** Width and height of the paths' coordinate space. */
 const SHAPE_SIZE = 24;
 
-/** In a smaller sprite, eyes and nose would be a smudge. */
-const PIXELS_FOR_DETAILS = 18;
+/** Smaller sprites omit the eyes and nose, which would blur together. */
+const MIN_DETAIL_PIXELS = 18;
 
 const SHAPES = {
   cat: [
@@ -43,24 +43,24 @@ const SHAPES = {
   ],
 };
 
-const INK_NAMES = ["sea", "ink", "soft", "rule", "cat", "dog", "dog-ears", "dark"];
+const COLOR_NAMES = ["sea", "ink", "soft", "rule", "cat", "dog", "dog-ears", "dark"];
 
-/** The colors of the style sheet in the present scheme. A canvas has no `light-dark()`. */
+/** Resolves CSS colors for the current theme, since a canvas can't evaluate `light-dark()`. */
 export function resolveInks() {
   const probe = h("i");
   document.body.append(probe);
 
-  const inks = {};
-  for (const name of INK_NAMES) {
+  const colors = {};
+  for (const name of COLOR_NAMES) {
     probe.style.color = `var(--${name})`;
-    inks[name] = getComputedStyle(probe).color;
+    colors[name] = getComputedStyle(probe).color;
   }
   probe.remove();
-  return inks;
+  return colors;
 }
 
-/** A canvas of `size` device pixels for each of the shapes. */
-export function paintSprites(size, inks) {
+/** Prerenders each shape to its own square canvas, `size` device pixels wide. */
+export function paintSprites(size, colors) {
   const sprites = {};
   for (const [name, parts] of Object.entries(SHAPES)) {
     sprites[name] = h("canvas", { width: size, height: size });
@@ -68,8 +68,8 @@ export function paintSprites(size, inks) {
     context.scale(size / SHAPE_SIZE, size / SHAPE_SIZE);
 
     for (const { path, color, isDetail } of parts) {
-      if (isDetail && size < PIXELS_FOR_DETAILS) continue;
-      context.fillStyle = inks[color];
+      if (isDetail && size < MIN_DETAIL_PIXELS) continue;
+      context.fillStyle = colors[color];
       context.fill(new Path2D(path));
     }
   }

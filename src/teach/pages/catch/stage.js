@@ -1,58 +1,58 @@
-// What all scenes have: two lines of words, buttons, and the choices of the player.
+// UI and state shared by every scene: the headline, subtitle, buttons, and player's choices.
 
 import { byId, h, s } from "../common/dom.js";
 import { codeOf } from "./drawing.js";
 import { MINUTE } from "./trial.js";
 
-/** In these scenes, nothing competes with the first surprise. */
+/** Scenes that keep the UI minimal so it doesn't distract from the first surprise. */
 export const OPENING_SCENES = ["change", "ask"];
 
-/** The address keeps a friend's drawing until it is shown, so that it survives a reload. */
+/** Scenes that keep a friend's unrevealed drawing in the URL so it survives a reload. */
 const SCENES_BEFORE_RESULT = [...OPENING_SCENES, "draw"];
 
-/** What the player takes from scene to scene. */
+/** Player state that persists across scenes. */
 export const player = {
   ttl: MINUTE,
   drawing: null,
-  /** The drawing in the link that the player has followed. */
+  /** A friend's drawing, if the player arrived through a shared link. */
   friend: null,
-  /** `{ city, policy }` of the latest cut, which the scene `heal` continues. */
+  /** The most recent cable cut, as `{ city, policy }`. The `heal` scene picks up from it. */
   outage: null,
   usesKeys: false,
 };
 
 export function watchInputDevice() {
   for (const type of ["keydown", "pointerdown"]) {
-    const remember = () => {
+    const recordDevice = () => {
       player.usesKeys = type === "keydown";
     };
-    addEventListener(type, remember, { capture: true });
+    addEventListener(type, recordDevice, { capture: true });
   }
 }
 
-/** The size of the page's text, in pixels. */
+/** Returns the root font size in pixels. */
 export function remInPixels() {
   return parseFloat(getComputedStyle(document.documentElement).fontSize);
 }
 
-/** One of the symbols in glyphs.html. */
+/** Creates an SVG icon from a symbol in glyphs.html. */
 export function glyph(name) {
   const symbol = s("use", { href: `#glyph-${name}` });
   return s("svg", { viewBox: "0 0 100 100", "aria-hidden": "true" }, symbol);
 }
 
-export function say(headline, ...below) {
-  // Screen readers would repeat a headline that is set again.
+export function say(headline, ...subtitle) {
+  // Skip an unchanged headline, or screen readers will announce it again.
   if (byId("say").textContent !== headline) byId("say").textContent = headline;
-  byId("sub").replaceChildren(...below);
+  byId("sub").replaceChildren(...subtitle);
 }
 
-/** Moves the focus along with the story. A pointer needs no focus ring. */
+/** Focuses `element` for keyboard users only, since pointer users don't need a focus ring. */
 export function lead(element) {
   if (player.usesKeys) element?.focus();
 }
 
-/** Like `lead`, unless the player has the focus somewhere else. */
+/** Focuses `element` for keyboard users, unless another element already has focus. */
 export function leadIfIdle(element) {
   if (document.activeElement === document.body) lead(element);
 }
@@ -72,12 +72,12 @@ export function go(id) {
   dispatchEvent(new HashChangeEvent("hashchange"));
 }
 
-/** The button that leads to another scene. */
+/** Creates a button that navigates to `scene`. */
 export function nextButton(label, scene) {
   return button("next", label, () => go(scene));
 }
 
-/** Replaces the buttons. */
+/** Replaces the scene's action buttons. */
 export function offer(...buttons) {
   byId("acts").replaceChildren(...buttons);
   leadIfIdle(buttons[0]);

@@ -1,8 +1,8 @@
-// Helpers that create elements. Text is always inserted as text, never as HTML.
+// DOM construction helpers. Strings become text nodes and are never parsed as HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
 
-/** @returns {any} The type of the element depends on the page. */
+/** @returns {any} Untyped, because the element type depends on the page's markup. */
 export function byId(id) {
   return document.getElementById(id);
 }
@@ -12,39 +12,39 @@ export function dropFocus() {
     document.activeElement.blur();
 }
 
-function isLeftOut(value) {
+function isOmitted(value) {
   return value === null || value === undefined || value === false;
 }
 
 /**
- * Sets attributes and appends children; those that are null, undefined or false are left out. An
- * attribute such as `onclick` adds a listener.
+ * Sets attributes and appends children, skipping null, undefined, and false values. Registers `on*`
+ * attributes, such as `onclick`, as event listeners.
  */
 export function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
-    if (isLeftOut(value)) continue;
+    if (isOmitted(value)) continue;
     if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else element.setAttribute(name, value === true ? "" : value);
   }
 
-  element.append(...children.flat().filter((child) => !isLeftOut(child)));
+  element.append(...children.flat().filter((child) => !isOmitted(child)));
   return element;
 }
 
-/** An HTML element. */
+/** Creates an HTML element. */
 export function h(name, attributes = {}, ...children) {
   return fill(document.createElement(name), attributes, children);
 }
 
-/** An SVG element. */
+/** Creates an SVG element. */
 export function s(name, attributes = {}, ...children) {
   return fill(document.createElementNS(SVG, name), attributes, children);
 }
 
-const pen = document.createElement("canvas").getContext("2d");
+const measureContext = document.createElement("canvas").getContext("2d");
 
-/** The width of a text in charts, in pixels. */
+/** Measures `text` in the chart font and returns its width in pixels. */
 export function textWidth(text, size = 12, bold = false) {
-  pen.font = `${bold ? "600 " : ""}${size}px system-ui, sans-serif`;
-  return pen.measureText(text).width;
+  measureContext.font = `${bold ? "600 " : ""}${size}px system-ui, sans-serif`;
+  return measureContext.measureText(text).width;
 }

@@ -1,36 +1,36 @@
-// Times, counts and names as text, for what a page shows while it moves. The metrics of a run come
-// worded from the engine. The rules are those of src/report/text/numbers.rs.
+// Formats durations, counts, and names for live UI updates, matching src/report/text/numbers.rs.
+// Run metrics don't need this because the engine sends them preformatted.
 
-/** Rounds to two significant digits, or three from 100 on. */
-function rounded(value) {
+/** Rounds to two significant digits, or three if the magnitude is at least 100. */
+function roundSignificant(value) {
   return Number(value.toPrecision(Math.abs(value) >= 100 ? 3 : 2));
 }
 
-/** At most `decimals` decimals, without trailing zeros. */
+/** Formats `value` to `decimals` decimal places and strips trailing zeros. */
 export function trimmed(value, decimals) {
   const text = value.toFixed(decimals);
   return text.includes(".") ? text.replace(/0+$/, "").replace(/\.$/, "") : text;
 }
 
-/** Seconds in the best-fitting unit, such as 4.8 ms. */
+/** Formats a duration in a readable unit. For example, 0.0048 seconds becomes "4.8 ms". */
 export function seconds(value) {
-  const size = Math.abs(value);
-  if (size === 0) return "0 s";
-  if (size < 1e-4) return "<0.1 ms";
-  if (size < 0.9995) return `${rounded(value * 1e3)} ms`;
-  if (size < 600) return `${rounded(value)} s`;
-  if (size < 7200) return `${rounded(value / 60)} min`;
-  if (size < 172800) return `${rounded(value / 3600)} h`;
-  return `${rounded(value / 86400)} days`;
+  const magnitude = Math.abs(value);
+  if (magnitude === 0) return "0 s";
+  if (magnitude < 1e-4) return "<0.1 ms";
+  if (magnitude < 0.9995) return `${roundSignificant(value * 1e3)} ms`;
+  if (magnitude < 600) return `${roundSignificant(value)} s`;
+  if (magnitude < 7200) return `${roundSignificant(value / 60)} min`;
+  if (magnitude < 172800) return `${roundSignificant(value / 3600)} h`;
+  return `${roundSignificant(value / 86400)} days`;
 }
 
-/** A count with its noun in the singular or plural. */
-export function counted(count, one, many = `${one}s`) {
-  return `${count} ${count === 1 ? one : many}`;
+/** Formats a count and pluralizes its noun: "1 second", "2 seconds". */
+export function counted(count, singular, plural = `${singular}s`) {
+  return `${count} ${count === 1 ? singular : plural}`;
 }
 
-/** Truncates a text to `most` characters. */
-export function cut(text, most) {
+/** Truncates `text` to `maxLength` code points, including the ellipsis. */
+export function cut(text, maxLength) {
   const characters = [...text];
-  return characters.length <= most ? text : `${characters.slice(0, most - 1).join("")}…`;
+  return characters.length <= maxLength ? text : `${characters.slice(0, maxLength - 1).join("")}…`;
 }

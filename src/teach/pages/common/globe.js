@@ -1,16 +1,17 @@
-// The projection of maps, the outline of the land, and great circles.
+// World map geometry: projection, coastlines, and great circles.
 
 import { byId } from "./dom.js";
 
-/** Radians in a degree. */
+/** One degree, in radians. */
 const DEGREE = Math.PI / 180;
-/** A great circle is drawn as this many straight pieces. */
+/** Number of line segments used to approximate a great-circle arc. */
 export const GREAT_CIRCLE_STEPS = 48;
 
 /**
- * Projects degrees to x and y (upwards). B. Šavrič, T. Patterson and B. Jenny, The Equal Earth map
- * projection, International Journal of Geographical Information Science 33(3), 2019, equations 9
- * to 11.
+ * Projects a longitude and latitude in degrees to `[x, y]`, with y pointing up.
+ *
+ * Implements equations 9 to 11 of B. Šavrič, T. Patterson, and B. Jenny, "The Equal Earth map
+ * projection," International Journal of Geographical Information Science 33(3), 2019.
  */
 export function equalEarth(longitude, latitude) {
   const [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];
@@ -26,21 +27,21 @@ export function equalEarth(longitude, latitude) {
   return [x, y];
 }
 
-/** The outline of the land, as rings of [longitude, latitude]. */
+/** Returns the coastlines as polygon rings of `[longitude, latitude]` points. */
 export function landRings() {
   const tenths = JSON.parse(byId("land-outline").textContent);
   return tenths.map((ring) => ring.map(([x, y]) => [x / 10, y / 10]));
 }
 
-/** The point of a location on the unit sphere. */
+/** Converts a location to a 3D unit vector. */
 function sphereVector({ lon, lat }) {
   const radius = Math.cos(lat * DEGREE);
   return [radius * Math.cos(lon * DEGREE), radius * Math.sin(lon * DEGREE), Math.sin(lat * DEGREE)];
 }
 
 /**
- * The great circle between two locations as [longitude, latitude], in pieces that end at the edge of
- * the map.
+ * Computes the great-circle arc between two locations by spherical linear interpolation. Returns
+ * polylines of `[longitude, latitude]` points, split at the antimeridian.
  */
 export function greatCircle(from, to) {
   const u = sphereVector(from);
@@ -49,18 +50,18 @@ export function greatCircle(from, to) {
   const angle = Math.acos(Math.min(Math.max(cosine, -1), 1));
   if (angle < 1e-6) return [[from, to].map(({ lon, lat }) => [lon, lat])];
 
-  const pieces = [[]];
+  const polylines = [[]];
   for (let step = 0; step <= GREAT_CIRCLE_STEPS; step += 1) {
-    const share = step / GREAT_CIRCLE_STEPS;
-    const ofStart = Math.sin((1 - share) * angle) / Math.sin(angle);
-    const ofEnd = Math.sin(share * angle) / Math.sin(angle);
-    const [x, y, z] = u.map((_, axis) => ofStart * u[axis] + ofEnd * v[axis]);
+    const fraction = step / GREAT_CIRCLE_STEPS;
+    const startWeight = Math.sin((1 - fraction) * angle) / Math.sin(angle);
+    const endWeight = Math.sin(fraction * angle) / Math.sin(angle);
+    const [x, y, z] = u.map((_, axis) => startWeight * u[axis] + endWeight * v[axis]);
     const lon = Math.atan2(y, x) / DEGREE;
     const lat = Math.atan2(z, Math.hypot(x, y)) / DEGREE;
 
-    const previous = pieces.at(-1).at(-1);
-    if (previous && Math.abs(previous[0] - lon) > 180) pieces.push([]);
-    pieces.at(-1).push([lon, lat]);
+    const previous = polylines.at(-1).at(-1);
+    if (previous && Math.abs(previous[0] - lon) > 180) polylines.push([]);
+    polylines.at(-1).push([lon, lat]);
   }
-  return pieces;
+  return polylines;
 }

@@ -1,37 +1,41 @@
-// The engine: the program that serves this page, or edgelag as WebAssembly in worker threads.
+// Gives pages one interface to the simulator, whether it runs on the server or as WebAssembly in a
+// web worker.
 
 /**
- * What engines need: the `inputs` that scenarios can name and, in a page without a server, the
- * compiled `module`.
+ * Prepares the argument for `createEngine`: the `inputs` that scenarios can reference, plus the
+ * compiled WebAssembly `module` if the page is standalone.
  */
 export async function engineParts(inputs) {
-  const packed = document.getElementById("engine").textContent;
-  if (!packed) return { inputs };
+  const base64 = document.getElementById("engine").textContent;
+  if (!base64) return { inputs };
 
-  const bytes = Uint8Array.from(atob(packed), (character) => character.charCodeAt(0));
-  const unpacked = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
-  const module = await WebAssembly.compile(await new Response(unpacked).arrayBuffer());
+  const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
+  const module = await WebAssembly.compile(await new Response(stream).arrayBuffer());
   return { inputs, module };
 }
 
-/** An engine answers the requests of src/teach/playground/mod.rs, one after the other. */
+/**
+ * Creates an engine that handles requests serially. See src/teach/playground/mod.rs for the
+ * protocol.
+ */
 export function createEngine(parts) {
   return parts.module ? new WorkerEngine(parts) : new ServerEngine(parts);
 }
 
-/** The program that serves this page. */
+/** Sends requests over HTTP to the edgelag process that served this page. */
 class ServerEngine {
   constructor({ inputs }) {
     this.inputs = inputs;
     this.stop();
   }
 
-  /** The response to a request; null if it was stopped. */
+  /** Queues a request. Resolves to the response, or null if `stop` cancels it. */
   ask(request) {
     const { signal } = this.controller;
-    const answer = this.last.then(() => this.send(request, signal));
-    this.last = answer;
-    return answer;
+    const response = this.last.then(() => this.send(request, signal));
+    this.last = response;
+    return response;
   }
 
   async send(request, signal) {
@@ -47,7 +51,7 @@ class ServerEngine {
     }
   }
 
-  /** Stops all requests. */
+  /** Cancels all pending requests. */
   stop() {
     this.controller?.abort();
     this.controller = new AbortController();
@@ -55,12 +59,12 @@ class ServerEngine {
   }
 }
 
-/** A thread with the compiled engine. */
+/** Runs the WebAssembly engine in a web worker. */
 class WorkerEngine {
   constructor(parts) {
     this.parts = parts;
-    /** For each pending request, the function that resolves it. */
-    this.waiting = [];
+    /** Promise resolvers for pending requests, oldest first. */
+    this.resolvers = [];
     this.start();
   }
 
@@ -71,27 +75,27 @@ class WorkerEngine {
     URL.revokeObjectURL(url);
 
     this.worker.onmessage = ({ data }) => {
-      const answer = JSON.parse(data);
-      this.waiting.shift()?.(answer);
+      const response = JSON.parse(data);
+      this.resolvers.shift()?.(response);
 
-      // After a panic, the memory of the engine cannot be trusted.
-      if (answer.fatal) this.stop();
+      // A panic can leave the engine's memory corrupt, so restart the worker.
+      if (response.fatal) this.stop();
     };
     this.worker.postMessage(this.parts);
   }
 
-  /** The response to a request; null if it was stopped. */
+  /** Queues a request. Resolves to the response, or null if `stop` cancels it. */
   ask(request) {
     this.worker.postMessage(request);
     return new Promise((resolve) => {
-      this.waiting.push(resolve);
+      this.resolvers.push(resolve);
     });
   }
 
-  /** Stops all requests. */
+  /** Cancels all pending requests by restarting the worker. */
   stop() {
     this.worker.terminate();
-    for (const resolve of this.waiting.splice(0)) resolve(null);
+    for (const resolve of this.resolvers.splice(0)) resolve(null);
     this.start();
   }
 }

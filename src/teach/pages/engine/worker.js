@@ -1,21 +1,21 @@
-// Runs the engine in a thread of its own. The first message has the compiled engine and the files
-// of the page; all others are requests.
+// Runs the engine off the main thread. The first message carries the WebAssembly module and the
+// page's input files. Every later message is a request.
 
 let engine = null;
 let inputs = {};
 
-/** Answers a request with text in JSON. tools/wasm/src/lib.rs has the functions of the engine. */
-function answer(request) {
+/** Runs a request and returns a JSON string. The exports are defined in tools/wasm/src/lib.rs. */
+function handleRequest(request) {
   const { exports } = engine;
 
-  // A call can grow the memory, which replaces its buffer. So each view is made after its call.
+  // Any call may grow the memory and detach its buffer, so create each view after the call.
   const bytes = new TextEncoder().encode(JSON.stringify({ ...request, inputs }));
   const requestStart = exports.input(bytes.length);
   new Uint8Array(exports.memory.buffer, requestStart, bytes.length).set(bytes);
 
   const length = exports.answer();
-  const answerStart = exports.output();
-  return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, answerStart, length));
+  const responseStart = exports.output();
+  return new TextDecoder().decode(new Uint8Array(exports.memory.buffer, responseStart, length));
 }
 
 onmessage = ({ data }) => {
@@ -24,7 +24,7 @@ onmessage = ({ data }) => {
       engine = new WebAssembly.Instance(data.module, {});
       inputs = data.inputs;
     } else {
-      postMessage(answer(data));
+      postMessage(handleRequest(data));
     }
   } catch (error) {
     postMessage(JSON.stringify({ failure: `bug in edgelag: ${error.message}`, fatal: true }));

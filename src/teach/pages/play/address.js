@@ -1,20 +1,21 @@
-// The scenario in the address of the page, so that a link shows the same results.
+// Encodes the scenario in the URL hash so that a shared link reproduces the results.
 //
-// `#quickstart` is a scenario of the library, and `#my-scenario~DATA` another one, compressed.
-// `&present=3` may follow.
+// A library scenario needs only its name (`#quickstart`). Any other scenario includes its
+// compressed text (`#my-scenario~DATA`). Either form can end with a presentation step
+// (`&present=3`).
 
 import { byId } from "../common/dom.js";
 
-/** A short link could otherwise unpack to more than the editor can lay out. */
-const SCENARIO_BYTES = 64 << 10;
+/** Guards against decompression bombs: a short link could expand enough to hang the editor. */
+const MAX_SCENARIO_BYTES = 64 << 10;
 
-/** Passes bytes through a stream that packs or unpacks them. */
-async function transformed(bytes, stream) {
+/** Compresses or decompresses `bytes` with `stream`. Throws if the output exceeds the limit. */
+async function pipeWithLimit(bytes, stream) {
   let size = 0;
   const limit = new TransformStream({
     transform(chunk, controller) {
       size += chunk.length;
-      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 64 KiB");
+      if (size > MAX_SCENARIO_BYTES) throw new RangeError("the scenario exceeds 64 KiB");
       controller.enqueue(chunk);
     },
   });
@@ -23,7 +24,7 @@ async function transformed(bytes, stream) {
   return new Uint8Array(await new Response(output).arrayBuffer());
 }
 
-/** The variant of Base64 for addresses (RFC 4648, section 5), without padding. */
+/** Encodes `bytes` as unpadded base64url (RFC 4648, section 5). */
 function toBase64Url(bytes) {
   const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
   return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
@@ -34,38 +35,38 @@ function fromBase64Url(text) {
   return Uint8Array.from(characters, (character) => character.charCodeAt(0));
 }
 
-/** The part of the address from `#` on. */
-export async function addressOf({ name, text }, library) {
-  // `encodeURIComponent` leaves the character that ends the name.
-  const start = `#${encodeURIComponent(name).replaceAll("~", "%7E")}`;
-  if (library.get(name)?.text === text) return start;
+/** Encodes a scenario as a URL hash, including the leading `#`. */
+export async function scenarioToHash({ name, text }, library) {
+  // `~` is our delimiter, and `encodeURIComponent` doesn't escape it.
+  const prefix = `#${encodeURIComponent(name).replaceAll("~", "%7E")}`;
+  if (library.get(name)?.text === text) return prefix;
 
   const bytes = new TextEncoder().encode(text);
-  if (bytes.length > SCENARIO_BYTES) return "#too-long-for-a-link";
+  if (bytes.length > MAX_SCENARIO_BYTES) return "#too-long-for-a-link";
 
-  const packed = await transformed(bytes, new CompressionStream("deflate-raw"));
-  return `${start}~${toBase64Url(packed)}`;
+  const compressed = await pipeWithLimit(bytes, new CompressionStream("deflate-raw"));
+  return `${prefix}~${toBase64Url(compressed)}`;
 }
 
-/** The scenario of an address; null if it has none, or is damaged. */
-export async function scenarioAt(address, library) {
-  const [scenario] = address.slice(1).split("&");
+/** Decodes the scenario in a URL hash. Returns null if it's missing or malformed. */
+export async function scenarioFromHash(hash, library) {
+  const [scenario] = hash.slice(1).split("&");
   const [encodedName, data] = scenario.split("~");
 
   try {
     const name = decodeURIComponent(encodedName);
     if (data === undefined) return library.get(name) ?? null;
 
-    const bytes = await transformed(fromBase64Url(data), new DecompressionStream("deflate-raw"));
+    const bytes = await pipeWithLimit(fromBase64Url(data), new DecompressionStream("deflate-raw"));
     return { name, text: new TextDecoder().decode(bytes) };
   } catch {
     return null;
   }
 }
 
-/** Reports an address that `scenarioAt` rejected, unless it's empty or an anchor in the page. */
-export function reportBadLink(address) {
-  const [name] = address.slice(1).split("&");
+/** Reports a hash that `scenarioFromHash` rejected, unless it's empty or an in-page anchor. */
+export function reportBadLink(hash) {
+  const [name] = hash.slice(1).split("&");
   if (!name || document.getElementById(name)) return;
 
   byId("bad-link").textContent =

@@ -1,47 +1,48 @@
-// Completion in the editor: keys of the present table, and values where the schema lists them.
+// Autocompletes TOML keys and enum values in the editor, using the scenario's JSON Schema.
 
 import { h } from "../common/dom.js";
 import { cut } from "../common/format.js";
 
-/** Most suggestions at once. */
-const MOST_SUGGESTIONS = 9;
+const MAX_SUGGESTIONS = 9;
 
-/** The schemas that a schema permits, without references. Only those with keys or values count. */
-function alternatives(schema, definitions) {
+/** Flattens `$ref`s and combinators into a list of the subschemas that define keys or values. */
+function flattenSchema(schema, definitions) {
   if (!schema || schema === true) return [];
-  if (schema.$ref) return alternatives(definitions[schema.$ref.split("/").pop()], definitions);
+  if (schema.$ref) return flattenSchema(definitions[schema.$ref.split("/").pop()], definitions);
 
   const parts = schema.allOf ?? schema.anyOf ?? schema.oneOf ?? [];
-  const found = parts.flatMap((part) => alternatives(part, definitions));
+  const schemas = parts.flatMap((part) => flattenSchema(part, definitions));
   if (schema.properties || schema.additionalProperties || schema.enum || schema.const) {
-    found.unshift(schema);
+    schemas.unshift(schema);
   }
-  return found;
+  return schemas;
 }
 
-/** The schemas of the value at a path. */
+/** Returns every subschema that could describe the value at `path`. */
 function schemasAt(root, path) {
-  let found = [root];
+  let schemas = [root];
   for (const key of path) {
-    const below = found.map((schema) => schema.properties?.[key] ?? schema.additionalProperties);
-    found = below.flatMap((schema) => alternatives(schema, root.definitions));
+    const children = schemas.map(
+      (schema) => schema.properties?.[key] ?? schema.additionalProperties,
+    );
+    schemas = children.flatMap((schema) => flattenSchema(schema, root.definitions));
   }
-  return found;
+  return schemas;
 }
 
-/** The dotted parts of a key. Quotes around names are removed. */
+/** Splits a dotted TOML key into unquoted segments. */
 function keyParts(key) {
   const parts = key.match(/"[^"]*"|'[^']*'|[^.\s]+/g) ?? [];
   return parts.map((part) => part.replace(/^["']|["']$/g, ""));
 }
 
-/** The path in the last header of a text; empty above the first one. */
-function pathOfLastHeader(text) {
+/** Returns the key path of the last table header in `text`, or `[]` if there isn't one. */
+function lastHeaderPath(text) {
   const header = [...text.matchAll(/^\s*\[+([^\]]+)\]/gm)].at(-1);
   return header ? keyParts(header[1]) : [];
 }
 
-/** The path of the inline tables that are open at the end of a line, and its last assignment. */
+/** Parses a partial line into the path of its unclosed inline tables and its last assignment. */
 function openAssignment(line) {
   const outer = [];
   let assignment = "";
@@ -63,8 +64,10 @@ function openAssignment(line) {
 }
 
 /**
- * What is being typed at a position; null if it is neither a key nor a value. `typed` is the start
- * of a key in the table at `path` or, if `isValue`, of the value at `path`.
+ * Determines what the user is typing at `position`. Returns null unless it's a key or a value.
+ *
+ * `typed` is the prefix entered so far. `path` identifies the key being assigned if `isValue` is
+ * true, and the enclosing table otherwise.
  */
 function contextAt(text, position) {
   const before = text.slice(0, position);
@@ -79,49 +82,50 @@ function contextAt(text, position) {
 
   const { key, quote, typed } = match.groups;
   return {
-    path: [...pathOfLastHeader(before), ...inlinePath, ...keyParts(key)],
+    path: [...lastHeaderPath(before), ...inlinePath, ...keyParts(key)],
     typed,
     isValue: inValue !== null,
     isQuoted: Boolean(quote),
   };
 }
 
-/** All keys or values that a context permits, each with its `text` and a description in `about`. */
+/** Lists the keys or values allowed at `path`, each with its `text` and description (`about`). */
 function candidates(schema, systems, { path, isValue }) {
   if (isValue && path.at(-1) === "system") {
     return systems.map(({ name, about }) => ({ text: name, about }));
   }
-  return schemasAt(schema, path).flatMap(isValue ? valuesOfSchema : keysOfSchema);
+  return schemasAt(schema, path).flatMap(isValue ? schemaValues : schemaKeys);
 }
 
-function valuesOfSchema(schema) {
-  const listed = schema.enum ?? (schema.const ? [schema.const] : []);
-  return listed
+function schemaValues(schema) {
+  const values = schema.enum ?? (schema.const ? [schema.const] : []);
+  return values
     .filter((value) => value !== null)
     .map((value) => ({ text: String(value), about: schema.description ?? "" }));
 }
 
-function keysOfSchema(schema) {
+function schemaKeys(schema) {
   const properties = Object.entries(schema.properties ?? {});
   return properties.map(([text, { description }]) => ({ text, about: description ?? "" }));
 }
 
-/** The first candidates that continue the typed text, each once. */
-function suggestions(all, typed) {
+/** Returns up to `MAX_SUGGESTIONS` distinct candidates that extend `prefix`. */
+function suggestions(options, prefix) {
   const byText = new Map();
-  for (const candidate of all) {
+  for (const candidate of options) {
     const { text } = candidate;
-    if (text !== typed && text.startsWith(typed) && !byText.has(text)) byText.set(text, candidate);
+    if (text !== prefix && text.startsWith(prefix) && !byText.has(text))
+      byText.set(text, candidate);
   }
-  return [...byText.values()].slice(0, MOST_SUGGESTIONS);
+  return [...byText.values()].slice(0, MAX_SUGGESTIONS);
 }
 
-/** The list of suggestions below the cursor. */
+/** The autocomplete popup below the cursor. */
 export class Completion {
   context = null;
-  /** The suggestions in the list, and the position of the selected one. */
-  found = [];
-  at = 0;
+  /** Suggestions currently in the popup. */
+  matches = [];
+  selectedIndex = 0;
 
   constructor(editor, schema, systems) {
     this.editor = editor;
@@ -143,7 +147,7 @@ export class Completion {
     field.addEventListener("keydown", (event) => this.key(event));
   }
 
-  /** Unless it is requested, the list opens only after a first character or a quote. */
+  /** Updates the popup. It opens on request, or once the user types a prefix or opening quote. */
   suggest({ isRequested }) {
     const { value, selectionStart } = this.editor.field;
     const context = contextAt(value, selectionStart);
@@ -153,38 +157,40 @@ export class Completion {
     }
 
     this.context = context;
-    this.found = suggestions(candidates(this.schema, this.systems, context), context.typed);
-    this.at = 0;
+    this.matches = suggestions(candidates(this.schema, this.systems, context), context.typed);
+    this.selectedIndex = 0;
     this.draw();
   }
 
   close() {
-    this.found = [];
+    this.matches = [];
     this.draw();
   }
 
   draw() {
     const { field } = this.editor;
-    this.list.hidden = this.found.length === 0;
+    this.list.hidden = this.matches.length === 0;
     if (this.list.hidden) {
       field.removeAttribute("aria-activedescendant");
       return;
     }
 
-    this.list.replaceChildren(...this.found.map((suggestion, at) => this.item(suggestion, at)));
+    this.list.replaceChildren(
+      ...this.matches.map((suggestion, index) => this.item(suggestion, index)),
+    );
     this.placeList();
-    field.setAttribute("aria-activedescendant", `suggestion-${this.at}`);
+    field.setAttribute("aria-activedescendant", `suggestion-${this.selectedIndex}`);
   }
 
-  item({ text, about }, at) {
+  item({ text, about }, index) {
     const attributes = {
-      id: `suggestion-${at}`,
+      id: `suggestion-${index}`,
       role: "option",
-      "aria-selected": String(at === this.at),
+      "aria-selected": String(index === this.selectedIndex),
       onmousedown: (event) => {
-        // The field keeps the focus.
+        // Keep focus in the editor.
         event.preventDefault();
-        this.accept(at);
+        this.accept(index);
       },
     };
 
@@ -192,7 +198,7 @@ export class Completion {
     return h("li", attributes, h("b", {}, text), h("span", {}, cut(firstLine, 80)));
   }
 
-  /** Puts the list below the line of the cursor, and keeps it within the editor. */
+  /** Positions the popup below the cursor's line, clamped to the editor's width. */
   placeList() {
     const { value, selectionStart } = this.editor.field;
     const line = this.editor.lineAt(selectionStart);
@@ -210,14 +216,14 @@ export class Completion {
       this.suggest({ isRequested: true });
     }
 
-    const { length } = this.found;
+    const { length } = this.matches;
     if (length === 0) return;
 
     const actions = {
       ArrowDown: () => this.move(1),
       ArrowUp: () => this.move(length - 1),
-      Enter: () => this.accept(this.at),
-      Tab: () => this.accept(this.at),
+      Enter: () => this.accept(this.selectedIndex),
+      Tab: () => this.accept(this.selectedIndex),
       Escape: () => this.close(),
     };
     if (actions[event.key]) {
@@ -226,16 +232,16 @@ export class Completion {
     }
   }
 
-  move(by) {
-    this.at = (this.at + by) % this.found.length;
+  move(offset) {
+    this.selectedIndex = (this.selectedIndex + offset) % this.matches.length;
     this.draw();
   }
 
-  accept(at) {
+  accept(index) {
     const { field } = this.editor;
     const { typed, isValue, isQuoted } = this.context;
 
-    let { text } = this.found[at];
+    let { text } = this.matches[index];
     const isString = isValue && !/^(true|false|[\d.]+)$/.test(text);
     if (isString && !isQuoted) text = `"${text}"`;
 

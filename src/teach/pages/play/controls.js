@@ -1,12 +1,12 @@
-// The controls of the builder and of the lessons.
+// Renders form controls for lessons and the scenario builder (src/teach/playground/builder/).
 //
-// A control has a `label` and a `kind`: "radio", "checkbox" or "select" with `choices`, "text" with
-// a `value`, or "solve" for a button. If it is `disabled`, that is the reason.
-// src/teach/playground/builder/ makes them.
+// Every control has a `label` and a `kind`. The "radio", "checkbox", and "select" kinds have
+// `choices`, "text" has a `value`, and "solve" is a button. When set, `disabled` is a message that
+// explains why the control is unavailable.
 
 import { h } from "../common/dom.js";
 
-/** The element of a control. It calls `onChoose` with the label of a choice, or with typed text. */
+/** Renders a control. `onChoose` receives the selected choice's label or the entered text. */
 export function controlElement(control, onChoose) {
   const { label, kind, disabled } = control;
   const attributes = {
@@ -53,29 +53,31 @@ function choiceMenu({ choices }) {
   );
 }
 
-/** The builder's controls, which follow the scenario. */
+/** Keeps the builder's controls in sync with the scenario. */
 export class Controls {
-  /** By label, the JSON of the control that each element shows. */
+  /** Each control's JSON as last rendered, keyed by label. Used to detect changes. */
   shown = new Map();
 
-  /** Calls `onChoose(control, choice)` with the labels of both, or `onSolve(control)`. */
+  /** `onChoose(control, choice)` and `onSolve(control)` receive labels, not objects. */
   constructor(host, { onChoose, onSolve }) {
     this.host = host;
     this.onChoose = onChoose;
     this.onSolve = onSolve;
   }
 
-  /** Replaces only the elements that differ, so that a half-typed number or an open menu stays. */
+  /** Rerenders only the controls that changed, preserving partial input and open menus. */
   show(controls) {
     for (const element of this.host.querySelectorAll(".control")) {
       if (!controls.some(({ label }) => label === element.dataset.label)) element.remove();
     }
 
-    for (const [position, control] of controls.entries()) {
-      const old = this.host.children[position] ?? null;
+    for (const [index, control] of controls.entries()) {
+      const oldElement = this.host.children[index] ?? null;
       const json = JSON.stringify(control);
-      if (old?.dataset.label !== control.label) this.host.insertBefore(this.create(control), old);
-      else if (this.shown.get(control.label) !== json) replaceWithFocus(old, this.create(control));
+      if (oldElement?.dataset.label !== control.label)
+        this.host.insertBefore(this.create(control), oldElement);
+      else if (this.shown.get(control.label) !== json)
+        replaceWithFocus(oldElement, this.create(control));
       this.shown.set(control.label, json);
     }
   }
@@ -84,16 +86,16 @@ export class Controls {
     if (control.kind === "solve") return controlElement(control, () => this.onSolve(control.label));
 
     return controlElement(control, (choice) => {
-      // The element is now ahead of the scenario, which may reject the choice.
+      // The engine may reject this choice, so force a rerender on the next update.
       this.shown.delete(control.label);
       this.onChoose(control.label, choice);
     });
   }
 }
 
-function replaceWithFocus(old, element) {
+function replaceWithFocus(oldElement, element) {
   const inputs = (parent) => [...parent.querySelectorAll("input, select")];
-  const position = inputs(old).indexOf(document.activeElement);
-  old.replaceWith(element);
-  inputs(element)[position]?.focus({ preventScroll: true });
+  const index = inputs(oldElement).indexOf(document.activeElement);
+  oldElement.replaceWith(element);
+  inputs(element)[index]?.focus({ preventScroll: true });
 }

@@ -1,8 +1,9 @@
-// The editor: a transparent text field over a colored copy of its text, and a copy with the errors.
+// The scenario editor. A textarea can't style individual tokens, so a transparent one sits on top
+// of a syntax highlighting layer and an error underline layer.
 
 import { h } from "../common/dom.js";
 
-/** The parts of a line of TOML that have a color, by their class. The first that matches counts. */
+/** TOML token patterns, keyed by CSS class. The first match wins. */
 const TOKEN_PATTERNS = {
   comment: /#.*/,
   header: /^\s*\[.*?\]+/,
@@ -17,9 +18,9 @@ const TOKENS = new RegExp(
   "g",
 );
 
-/** A line as colored elements. */
-function colored(line) {
-  // The patterns take quadratic time, and a link can hold any text.
+/** Splits a line into plain strings and syntax-highlighted spans. */
+function highlightLine(line) {
+  // Avoid ReDoS: the patterns take quadratic time, and text from a link is untrusted.
   if (line.length > 500) return [line];
 
   const parts = [];
@@ -32,8 +33,8 @@ function colored(line) {
   return [...parts, line.slice(end)];
 }
 
-/** A text in which the spans of errors are marked, each up to the end of its first line. */
-function marked(text, spans) {
+/** Wraps each error span in a `<mark>`. A multiline span is marked only on its first line. */
+function markErrors(text, spans) {
   const parts = [];
   let end = 0;
   for (const [from, to] of spans) {
@@ -46,13 +47,13 @@ function marked(text, spans) {
   return [...parts, text.slice(end)];
 }
 
-/** The number of the line of a position, from 1. */
-function lineNumberAt(text, position) {
-  return text.slice(0, position).split("\n").length;
+/** Returns the 1-based line number for a character offset. */
+function lineNumberAt(text, offset) {
+  return text.slice(0, offset).split("\n").length;
 }
 
 export class Editor {
-  /** Calls `onEdit(text)` after each edit by the user. */
+  /** Creates the editor in `host`. Calls `onEdit(text)` after every user edit. */
   constructor(host, { onEdit }) {
     this.onEdit = onEdit;
     this.colors = h("pre", { "aria-hidden": "true" });
@@ -75,7 +76,7 @@ export class Editor {
     return this.field.value;
   }
 
-  /** Replaces the text; the cursor stays where it is. */
+  /** Replaces the text, preserving the cursor position. */
   set text(text) {
     const { selectionStart } = this.field;
     this.field.value = text;
@@ -91,22 +92,22 @@ export class Editor {
   draw(errors) {
     const { text } = this;
     const spans = errors.map((error) => error.span).filter(Boolean);
-    const wrongLines = new Set(spans.map(([from]) => lineNumberAt(text, from)));
+    const errorLines = new Set(spans.map(([from]) => lineNumberAt(text, from)));
 
-    // Each line is a block, so that its number stays beside it when long lines wrap.
+    // Use one block per line so that line numbers stay aligned when long lines wrap.
     const lines = document.createDocumentFragment();
-    for (const [position, line] of text.split("\n").entries()) {
-      const kind = wrongLines.has(position + 1) ? "line wrong" : "line";
-      lines.append(h("div", { class: kind }, colored(line)));
+    for (const [index, line] of text.split("\n").entries()) {
+      const kind = errorLines.has(index + 1) ? "line wrong" : "line";
+      lines.append(h("div", { class: kind }, highlightLine(line)));
     }
 
     this.colors.replaceChildren(lines);
-    this.marks.replaceChildren(...marked(text, spans));
+    this.marks.replaceChildren(...markErrors(text, spans));
   }
 
-  /** The element that shows the line of a position. */
-  lineAt(position) {
-    return this.colors.children[lineNumberAt(this.text, position) - 1];
+  /** Returns the rendered line that contains a character offset. */
+  lineAt(offset) {
+    return this.colors.children[lineNumberAt(this.text, offset) - 1];
   }
 
   /** Selects a span and scrolls to it. */
@@ -117,7 +118,7 @@ export class Editor {
   }
 }
 
-/** The items of the list of errors. The link to a line of the text calls `goTo(span)`. */
+/** Renders errors as list items. Clicking an error's line number calls `goTo(span)`. */
 export function errorList(errors, text, goTo) {
   return errors.map(({ message, label = "", help = [], span = null }) => {
     const item = h("li");

@@ -1,29 +1,29 @@
-// The elements that lessons and their tasks are made of.
+// Rendering helpers shared by lessons and their tasks.
 
 import { h } from "../common/dom.js";
 
-/** Keeps numbers and their units in one line. */
+/** Joins each number to its unit with a nonbreaking space. */
 export function withUnbrokenUnits(text) {
   return text.replace(/(\d) (%|(?:ms|s|min)\b)/g, "$1\u00a0$2");
 }
 
-/** The paragraphs of a text, which empty lines separate. */
+/** Splits `text` on blank lines into `<p>` elements. */
 export function paragraphs(text) {
   const lines = text.trim().split(/\n\s*\n/);
   return lines.map((line) => h("p", {}, withUnbrokenUnits(line.replace(/\s+/g, " "))));
 }
 
-/** A part of a lesson. A presentation shows one at a time. */
+/** Creates a lesson section, which doubles as a slide in presentation mode. */
 export function lessonPart(name, ...children) {
   return h("section", { "data-part": name }, ...children);
 }
 
-/** A chart that the engine has drawn; nothing for `null`. */
+/** Wraps an engine-rendered chart in a `<figure>`. Returns an array, empty if `drawing` is null. */
 export function lessonChart(drawing, { hasCaption = true } = {}) {
   if (!drawing) return [];
 
   const figure = h("figure");
-  // The engine escapes all texts in its drawings.
+  // `innerHTML` is safe here because the engine escapes all text in the SVG.
   figure.innerHTML = drawing.svg;
   if (hasCaption) {
     const subtitle = h("span", { class: "fine" }, drawing.subtitle);

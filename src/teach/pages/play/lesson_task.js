@@ -1,22 +1,22 @@
-// The task of a lesson: a row of buttons for each setting, and the thresholds that follow them.
+// A lesson's hands-on task: the student adjusts settings until every threshold passes.
 
 import { h } from "../common/dom.js";
 import { controlElement } from "./controls.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
 
-const THRESHOLD_STATUS_WORDS = { pass: "✓ pass", fail: "✗ fail", inconclusive: "? inconclusive" };
+const THRESHOLD_STATUS_LABELS = { pass: "✓ pass", fail: "✗ fail", inconclusive: "? inconclusive" };
 
 export class LessonTask {
-  /** The outcomes so far, by their choices as JSON. */
+  /** Cached simulation outcomes, keyed by the JSON-encoded choices. */
   outcomes = new Map();
   isRunning = false;
 
-  /** Runs the settings of the story at once. Calls `onSolved(outcome)` when all thresholds pass. */
+  /** Starts simulating the initial settings. Calls `onSolved(outcome)` when all thresholds pass. */
   constructor(lesson, engine, { onSolved }) {
     this.lesson = lesson;
     this.engine = engine;
     this.onSolved = onSolved;
-    /** The label of the chosen button of each control. */
+    /** The selected label for each control. */
     this.choices = lesson.controls.map((control) => control.start);
     this.start = JSON.stringify(this.choices);
 
@@ -25,39 +25,39 @@ export class LessonTask {
     this.evidence = h("div");
     this.results = h("div", { id: "task-results" }, this.status, this.thresholds, this.evidence);
 
-    const controls = lesson.controls.map((control, position) => this.control(control, position));
+    const controls = lesson.controls.map((control, index) => this.control(control, index));
     const hint = h("details", {}, h("summary", {}, "Hint"), paragraphs(lesson.hint));
     const setup = h("div", {}, h("h2", {}, "Your turn"), paragraphs(lesson.task), controls, hint);
     this.element = lessonPart("task", setup, this.results);
 
-    /** Resolves to the outcome of the story's settings; to undefined if their run fails. */
+    /** Resolves to the outcome for the initial settings, or undefined if that run fails. */
     this.startOutcome = this.update().then(() => this.outcomes.get(this.start));
   }
 
-  control({ label, choices, start }, position) {
-    const marked = choices.map((choice) => ({ ...choice, is_selected: choice.label === start }));
-    return controlElement({ label, kind: "radio", choices: marked }, (choice) => {
-      this.choices[position] = choice;
+  control({ label, choices, start }, index) {
+    const options = choices.map((choice) => ({ ...choice, is_selected: choice.label === start }));
+    return controlElement({ label, kind: "radio", choices: options }, (choice) => {
+      this.choices[index] = choice;
       this.update();
     });
   }
 
-  /** Shows the outcome of the present choices. Of several quick clicks, only the last one runs. */
+  /** Shows the outcome for the current choices. Clicks during a run coalesce into one rerun. */
   async update() {
     if (this.isRunning) return;
     this.isRunning = true;
 
     let outcome;
-    let shown;
-    while (shown !== JSON.stringify(this.choices)) {
-      shown = JSON.stringify(this.choices);
-      outcome = this.outcomes.get(shown) ?? (await this.simulate([...this.choices]));
+    let cacheKey;
+    while (cacheKey !== JSON.stringify(this.choices)) {
+      cacheKey = JSON.stringify(this.choices);
+      outcome = this.outcomes.get(cacheKey) ?? (await this.simulate([...this.choices]));
     }
     this.isRunning = false;
 
-    // The engine was stopped, because another lesson is open.
+    // Leaving the lesson canceled the request.
     if (!outcome) return;
-    this.show(outcome, shown === this.start);
+    this.show(outcome, cacheKey === this.start);
   }
 
   async simulate(choices) {
@@ -69,7 +69,7 @@ export class LessonTask {
     return outcome;
   }
 
-  show(outcome, isStart) {
+  show(outcome, isInitial) {
     if (outcome.failure) {
       this.results.dataset.state = "failed";
       this.status.textContent = outcome.failure;
@@ -77,11 +77,11 @@ export class LessonTask {
     }
 
     this.results.dataset.state = outcome.is_solved ? "solved" : "open";
-    this.status.textContent = taskStatus(outcome, isStart);
+    this.status.textContent = taskStatus(outcome, isInitial);
     this.thresholds.replaceChildren(...outcome.thresholds.map(thresholdItem));
 
-    // The chart of the story's settings already stands beside the finding.
-    const chart = lessonChart(isStart ? null : outcome.chart);
+    // Skip the chart for the initial settings, since the "Why" section already shows it.
+    const chart = lessonChart(isInitial ? null : outcome.chart);
     const verdict = outcome.verdict.map((sentence) => h("p", { class: "fine" }, sentence));
     const summary = h("summary", {}, "What ", h("code", {}, "edgelag run"), " says");
     this.evidence.replaceChildren(...chart, h("details", {}, summary, verdict));
@@ -90,19 +90,19 @@ export class LessonTask {
   }
 }
 
-function taskStatus(outcome, isStart) {
+function taskStatus(outcome, isInitial) {
   if (outcome.is_solved) return "Task solved ✓";
-  return isStart ? "With the original settings" : "Not solved yet";
+  return isInitial ? "With the original settings" : "Not solved yet";
 }
 
 function thresholdItem({ label, value, limit, status, interval }) {
-  const doubt = interval && `The 95% CI is ${interval}. `;
+  const intervalText = interval && `The 95% CI is ${interval}. `;
   return h(
     "li",
     { "data-status": status },
     h("span", { class: "what" }, label),
     h("b", { class: "value" }, value),
-    h("span", { class: "fine" }, withUnbrokenUnits(`${doubt}Threshold: ${limit}`)),
-    h("span", { class: "status" }, THRESHOLD_STATUS_WORDS[status]),
+    h("span", { class: "fine" }, withUnbrokenUnits(`${intervalText}Threshold: ${limit}`)),
+    h("span", { class: "status" }, THRESHOLD_STATUS_LABELS[status]),
   );
 }

@@ -1,15 +1,15 @@
-// Lessons: a story, a prediction, the answer with its reason, and a task. The engine words all
-// results (src/teach/playground/lessons); this script lays them out.
+// Lays out a lesson: story, prediction, answer, explanation, and task. All result text comes from
+// the engine (src/teach/playground/lessons).
 
 import { byId, h } from "../common/dom.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
 import { LessonTask } from "./lesson_task.js";
 import { showPlayback } from "./playback.js";
 
-/** The key under which the browser stores the names of the solved lessons. */
+/** The `localStorage` key for solved lesson names. */
 const SOLVED_KEY = "edgelag lessons";
 
-/** The names of the solved lessons. Browsers may refuse to store them. */
+/** Returns the names of solved lessons, or an empty set if the browser blocks storage. */
 export function solvedLessons() {
   try {
     return new Set(JSON.parse(localStorage.getItem(SOLVED_KEY) ?? "[]"));
@@ -22,11 +22,11 @@ function markSolved(name) {
   try {
     localStorage.setItem(SOLVED_KEY, JSON.stringify([...solvedLessons().add(name)]));
   } catch {
-    // The lesson works without it.
+    // Saving progress is best effort.
   }
 }
 
-/** Raises each `^(x)`. An exponent may contain one more level of brackets. */
+/** Renders each `^(x)` as a superscript. Supports one level of nested parentheses in `x`. */
 function withExponents(expression) {
   const parts = expression.split(/\^\(((?:[^()]|\([^()]*\))*)\)/);
   return parts.map((part, index) => (index % 2 === 1 ? h("sup", {}, part) : part));
@@ -43,16 +43,17 @@ function lessonFormula({ expression, legend }) {
   );
 }
 
-/** The page of the open lesson. It takes the place of the playground. */
+/** The lesson view, which replaces the playground while a lesson is open. */
 export class Lessons {
-  /** The open lesson, as src/teach/playground/lessons/lesson.rs defines it; null if none is open. */
+  /** The open lesson, or null. See src/teach/playground/lessons/lesson.rs for its fields. */
   lesson = null;
   isRevealed = false;
 
   /**
-   * `simulator` and `checker` are engines; the second must be free for quick responses. Calls
-   * `onReveal()` when the answer appears, `onNext(name)` to open another lesson, and
-   * `onExplore(scenario)` to open the lesson's scenario in the playground.
+   * Takes two engines so that quick `checker` requests never queue behind a `simulator` run.
+   *
+   * Calls `onReveal()` when the answer is revealed, `onNext(name)` to open the next lesson, and
+   * `onExplore(scenario)` to load the lesson's scenario in the playground.
    */
   constructor(host, lessons, { simulator, checker, onReveal, onNext, onExplore }) {
     this.host = host;
@@ -64,9 +65,13 @@ export class Lessons {
     this.onExplore = onExplore;
   }
 
-  /** Opens the lesson that has this scenario, or else closes the open one. Returns if one is open. */
+  /**
+   * Opens the lesson that matches a scenario and returns true. If none matches, closes the current
+   * lesson and returns false.
+   */
   open({ name, text }) {
-    const lesson = this.lessons.find((other) => other.name === name && other.text === text) ?? null;
+    const lesson =
+      this.lessons.find((candidate) => candidate.name === name && candidate.text === text) ?? null;
     if (lesson === this.lesson) return lesson !== null;
 
     this.simulator.stop();
@@ -83,17 +88,17 @@ export class Lessons {
     return true;
   }
 
-  /** The position of the open lesson, from 1. */
+  /** The open lesson's 1-based number. */
   get number() {
     return this.lessons.indexOf(this.lesson) + 1;
   }
 
-  /** The names of the parts of the open lesson, in their order. */
+  /** The open lesson's section names, in page order. */
   get parts() {
     return [...this.host.children].map((part) => part.dataset.part);
   }
 
-  /** Draws all parts at once. The style sheet hides those that would give the answer away. */
+  /** Renders every section up front and relies on CSS to hide spoilers. */
   draw() {
     const { lesson } = this;
     this.feedback = h("div", { id: "feedback", role: "status" });
@@ -102,7 +107,7 @@ export class Lessons {
     const formula = h("div");
     const chart = h("div");
 
-    // The first run of the task has the settings of the story. It ends while the student reads.
+    // The task simulates the initial settings in the background while the student reads.
     const task = new LessonTask(lesson, this.simulator, {
       onSolved: ({ text }) => {
         this.host.classList.add("solved");
@@ -149,7 +154,7 @@ export class Lessons {
     return h("form", { id: "prediction", onsubmit }, fields, button);
   }
 
-  /** The one result of the lesson, as the start of a sentence. A yes or a no comes before it. */
+  /** Renders the headline result as a sentence, preceded by the yes/no answer if there is one. */
   resultLine() {
     const { value, unit, label, yes_or_no } = this.lesson.result;
     const text = withUnbrokenUnits(unit === "%" ? `${value}%` : `${value} ${unit}`.trim());
@@ -180,34 +185,38 @@ export class Lessons {
     );
   }
 
-  /** Grades a number, or the position of an option, and shows the answer. */
+  /** Grades a prediction (a number or a multiple-choice index) and reveals the answer. */
   async predict(prediction) {
     const { lesson } = this;
-    const answer = await this.checker.ask({ request: "predict", lesson: lesson.name, prediction });
+    const response = await this.checker.ask({
+      request: "predict",
+      lesson: lesson.name,
+      prediction,
+    });
     if (this.lesson !== lesson) return;
 
-    if (answer.failure) {
-      this.feedback.replaceChildren(h("p", { class: "notice" }, answer.failure));
+    if (response.failure) {
+      this.feedback.replaceChildren(h("p", { class: "notice" }, response.failure));
     } else {
       this.feedback.replaceChildren(
-        h("p", { "data-grade": answer.grade }, withUnbrokenUnits(answer.heading)),
-        ...answer.remarks.flatMap(paragraphs),
-        ...lessonChart(answer.chart, { hasCaption: false }),
+        h("p", { "data-grade": response.grade }, withUnbrokenUnits(response.heading)),
+        ...response.remarks.flatMap(paragraphs),
+        ...lessonChart(response.chart, { hasCaption: false }),
       );
     }
 
     this.reveal();
-    // The form has gone, and the focus with it.
+    // Hiding the form drops focus, so move it to the result.
     byId("lesson-result").focus();
   }
 
-  /** Replays the events of the lesson with the settings in `text`. Fixes would solve the task. */
-  replay(element, text, words) {
+  /** Replays the scenario in `text` on a map. Omits suggested fixes, which would spoil the task. */
+  replay(element, text, captions) {
     const ask = (request) => this.simulator.ask(request);
-    showPlayback(element, { name: this.lesson.name, text }, ask, { hasFixes: false, ...words });
+    showPlayback(element, { name: this.lesson.name, text }, ask, { hasFixes: false, ...captions });
   }
 
-  /** Shows the answer, after a prediction or without one. */
+  /** Reveals the answer, whether or not the student made a prediction. */
   reveal() {
     if (this.isRevealed) return;
     this.isRevealed = true;
@@ -215,19 +224,19 @@ export class Lessons {
 
     const { lesson } = this;
     if (lesson.moments) {
-      const words = {
+      const captions = {
         heading: "What happened",
         subtitle: lesson.map_subject.trim(),
-        narration: narrationOf(lesson),
+        narration: parseNarration(lesson),
       };
-      this.replay(this.playback, lesson.text, words);
+      this.replay(this.playback, lesson.text, captions);
     }
     this.onReveal();
   }
 }
 
-/** The moments of a lesson, such as "8.619 s: Jonas sees the seat as sold." */
-function narrationOf({ moments }) {
+/** Parses paragraphs like "8.619 s: Jonas sees the seat as sold." into timed captions. */
+function parseNarration({ moments }) {
   return moments
     .trim()
     .split(/\n\s*\n/)
@@ -237,8 +246,8 @@ function narrationOf({ moments }) {
     });
 }
 
-function predictionOption({ text }, position) {
-  const radio = h("input", { type: "radio", name: "prediction", value: position, required: true });
+function predictionOption({ text }, index) {
+  const radio = h("input", { type: "radio", name: "prediction", value: index, required: true });
   return h("label", {}, radio, h("span", {}, text));
 }
 

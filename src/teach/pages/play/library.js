@@ -1,12 +1,12 @@
-// The scenarios of the page: its lessons and examples, and the dialog that lists them.
+// Built-in lessons and examples, and the dialog for browsing them.
 
 import { byId, h } from "../common/dom.js";
 import { counted } from "../common/format.js";
 import { solvedLessons } from "./lessons.js";
 
-/** An entry has `name`, `title` and `text`, and most have a sentence in `about`. */
+/** The built-in scenarios. Each has a `name`, `title`, `text`, and usually an `about` sentence. */
 export class Library {
-  /** The argument is the `Library` of src/teach/playground/library.rs. */
+  /** Takes a serialized `Library` from src/teach/playground/library.rs. */
   constructor({ start, lessons, examples, presets }) {
     this.start = { name: "my-system", text: start };
     this.lessons = lessons.map((lesson) => ({ ...lesson, text: lesson.scenario }));
@@ -27,14 +27,14 @@ export class Library {
   }
 }
 
-/** Whether each word of a search occurs in an entry or in the title of its group. */
-function matchesSearch(entry, group, words) {
+/** Returns true if every search term appears in the entry's metadata or its group's title. */
+function matchesSearch(entry, group, terms) {
   const text = [entry.name, entry.title, entry.about, group.title].join(" ").toLowerCase();
-  return words.every((word) => text.includes(word));
+  return terms.every((term) => text.includes(term));
 }
 
 export class Chooser {
-  /** Calls `onChoose(name)`. */
+  /** Wires up the dialog. Calls `onChoose(name)` when the user picks a scenario. */
   constructor(library, { onChoose }) {
     this.library = library;
     this.onChoose = onChoose;
@@ -46,7 +46,7 @@ export class Chooser {
     byId("search").addEventListener("input", () => this.showGroups());
     byId("search").addEventListener("keydown", (event) => this.key(event));
     this.dialog.addEventListener("click", (event) => {
-      // The content fills the dialog, so this is a click on the backdrop.
+      // Children cover the whole dialog, so only backdrop clicks target the dialog itself.
       if (event.target === this.dialog) this.dialog.close();
     });
   }
@@ -57,24 +57,26 @@ export class Chooser {
     this.dialog.showModal();
   }
 
-  /** Enter opens the first scenario that was found. */
+  /** Opens the first search result on Enter. */
   key(event) {
     if (event.key !== "Enter") return;
 
-    // Otherwise the key would also press the button to which the focus returns.
+    // Keep Enter from also activating the button that regains focus when the dialog closes.
     event.preventDefault();
     byId("groups").querySelector("details[open] button")?.click();
   }
 
-  /** Without a search, the groups are closed, so that all of them are in sight. */
+  /**
+   * Renders the matching entries. With no query, groups are collapsed so they all fit on screen.
+   */
   showGroups() {
-    const words = byId("search").value.toLowerCase().split(/\s+/).filter(Boolean);
-    const isSearching = words.length > 0;
+    const terms = byId("search").value.toLowerCase().split(/\s+/).filter(Boolean);
+    const isSearching = terms.length > 0;
 
-    const folds = [];
+    const sections = [];
     let count = 0;
     for (const group of this.library.groups) {
-      const entries = group.entries.filter((entry) => matchesSearch(entry, group, words));
+      const entries = group.entries.filter((entry) => matchesSearch(entry, group, terms));
       if (entries.length === 0) continue;
 
       count += entries.length;
@@ -84,10 +86,10 @@ export class Chooser {
         {},
         entries.map((entry) => this.item(entry)),
       );
-      folds.push(h("details", { open: isSearching }, summary, list));
+      sections.push(h("details", { open: isSearching }, summary, list));
     }
 
-    byId("groups").replaceChildren(...folds);
+    byId("groups").replaceChildren(...sections);
     byId("found").textContent = isSearching ? `${counted(count, "scenario")} found` : "";
   }
 

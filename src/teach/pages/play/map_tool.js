@@ -1,12 +1,13 @@
-// Clicks on the map. Each does the same as a checkbox of the controls, which the keyboard can reach.
+// Lets users toggle replicas and clients by clicking the map. Keyboard users can do the same with
+// the builder's checkboxes.
 
 import { byId } from "../common/dom.js";
 import { controlElement } from "./controls.js";
 
-/** A click counts for the nearest location within this many pixels. */
-const CLICK_REACH = 28;
+/** Clicks snap to the nearest location within this radius. */
+const CLICK_RADIUS_PX = 28;
 
-/** Calls `onChoose(control, choice)` with the labels of that checkbox. */
+/** Handles map clicks by calling `onChoose(control, choice)`, as the matching checkbox would. */
 export function addMapTool({ onChoose }) {
   let tool = "Replicas";
   const control = {
@@ -23,7 +24,7 @@ export function addMapTool({ onChoose }) {
 }
 
 function clickedLocation({ target, clientX, clientY }) {
-  let nearest = { name: null, distance: CLICK_REACH };
+  let nearest = { name: null, distance: CLICK_RADIUS_PX };
   for (const marker of target.closest(".chart")?.querySelectorAll("[data-location]") ?? []) {
     if (target.textContent.trim() === marker.dataset.location) return marker.dataset.location;
 

@@ -1,27 +1,27 @@
-// The panels below the summary. One is open at a time, and costly ones are only drawn then.
+// The tab panels below the summary. Expensive panels render lazily, when their tab is selected.
 
 import { byId } from "../common/dom.js";
 
 export class Panels {
-  /** The id of the open panel. */
+  /** The visible panel's ID. */
   selected = null;
-  /** The current scenario once its run has finished; otherwise null. */
+  /** The current scenario, or null until its run finishes. */
   scenario = null;
-  /** By id, the text of the scenario that a panel shows. */
+  /** The scenario text that each panel last rendered, keyed by panel ID. */
   drawn = new Map();
 
-  /** `drawers` has, by id, the function that draws a panel for a scenario. */
-  constructor(host, drawers) {
-    this.drawers = drawers;
+  /** `renderers` maps a panel ID to a function that renders a scenario in that panel. */
+  constructor(host, renderers) {
+    this.renderers = renderers;
     this.tabs = [...host.querySelectorAll("[role=tab]")];
 
     for (const tab of this.tabs) {
-      tab.addEventListener("click", () => this.choose(panelOf(tab).id));
+      tab.addEventListener("click", () => this.choose(panelFor(tab).id));
       tab.addEventListener("keydown", (event) => this.key(event));
     }
   }
 
-  /** Begins another scenario, with one panel open. */
+  /** Resets the panels for a new scenario and selects panel `id`. */
   clear(id) {
     this.scenario = null;
     this.drawn.clear();
@@ -32,22 +32,22 @@ export class Panels {
   choose(id) {
     this.selected = id;
     for (const tab of this.tabs) {
-      const isSelected = panelOf(tab).id === id;
+      const isSelected = panelFor(tab).id === id;
       tab.setAttribute("aria-selected", String(isSelected));
       tab.tabIndex = isSelected ? 0 : -1;
-      panelOf(tab).hidden = !isSelected;
+      panelFor(tab).hidden = !isSelected;
     }
     this.draw();
   }
 
-  /** Arrow keys select the neighboring tab. */
+  /** Switches tabs on the left and right arrow keys, wrapping at either end. */
   key(event) {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step) return;
 
-    const position = this.tabs.indexOf(event.target) + step;
-    const tab = this.tabs.at(position % this.tabs.length);
-    this.choose(panelOf(tab).id);
+    const index = this.tabs.indexOf(event.target) + step;
+    const tab = this.tabs.at(index % this.tabs.length);
+    this.choose(panelFor(tab).id);
     tab.focus();
   }
 
@@ -56,7 +56,7 @@ export class Panels {
     this.draw();
   }
 
-  /** The scenario has changed, so nothing is drawn until its run has finished. */
+  /** Suspends rendering after a scenario change, until the new run finishes. */
   outdate() {
     this.scenario = null;
   }
@@ -66,10 +66,10 @@ export class Panels {
     if (!scenario || this.drawn.get(selected) === scenario.text) return;
 
     this.drawn.set(selected, scenario.text);
-    this.drawers[selected]?.(scenario);
+    this.renderers[selected]?.(scenario);
   }
 }
 
-function panelOf(tab) {
+function panelFor(tab) {
   return byId(tab.getAttribute("aria-controls"));
 }

@@ -1,20 +1,20 @@
-// The panel "Replay a write": one key of one trial on a map, with explanations of its stale reads.
+// The "Replay a write" panel animates one key from one trial on a map and explains its stale reads.
 
 import { h } from "../common/dom.js";
 import { createWorld } from "../playback/world.js";
 
 /**
- * Records a trial of a scenario, and shows it. `ask(request)` asks the engine. The `options` are
- * `hasFixes` and those of `createWorld`.
+ * Records a trial and replays it in `panel`. `send(request)` queries the engine. `options.hasFixes`
+ * enables suggested fixes, and all other options are forwarded to `createWorld`.
  */
-export async function showPlayback(panel, { name, text }, ask, options = {}) {
-  const { hasFixes = true, ...words } = options;
-  const waiting = h("p", { class: "fine" }, "Rerunning a trial and recording one of its keys…");
-  panel.replaceChildren(waiting);
+export async function showPlayback(panel, { name, text }, send, options = {}) {
+  const { hasFixes = true, ...worldOptions } = options;
+  const placeholder = h("p", { class: "fine" }, "Rerunning a trial and recording one of its keys…");
+  panel.replaceChildren(placeholder);
 
-  // After each wait, a newer run may have taken the panel.
-  const recording = await ask({ request: "record", name, text });
-  if (!waiting.isConnected) return;
+  // A newer run can replace the panel's contents during any `await`, so check after each one.
+  const recording = await send({ request: "record", name, text });
+  if (!placeholder.isConnected) return;
   if (!recording || recording.failure) {
     const reason = recording?.failure ?? "the recording was stopped";
     panel.replaceChildren(h("p", { class: "notice" }, `No playback: ${reason}`));
@@ -25,14 +25,17 @@ export async function showPlayback(panel, { name, text }, ask, options = {}) {
   const why = h("div", { class: "explanation", "aria-live": "polite" });
   panel.replaceChildren(world, why);
 
-  // The map needs the width of its container.
+  // The map sizes itself to its container, which has no width while hidden.
   await untilVisible(panel);
   if (!world.isConnected) return;
 
-  const explain = (read) => ask({ request: "explain", name, text, ...read });
-  createWorld(world, recording, { onSelect: explainer(why, explain, hasFixes), ...words });
+  const explain = (read) => send({ request: "explain", name, text, ...read });
+  createWorld(world, recording, {
+    onSelect: createExplainer(why, explain, hasFixes),
+    ...worldOptions,
+  });
 
-  // In a presentation, the space bar plays.
+  // Focus the play button so that a presenter can start playback with the space bar.
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();
 }
 
@@ -47,28 +50,28 @@ function untilVisible(element) {
   });
 }
 
-/** The function that explains a selected read in an element, or empties that for `null`. */
-function explainer(element, explain, hasFixes) {
-  let latest = null;
+/** Returns a selection handler that explains a read in `element`, or clears it when given null. */
+function createExplainer(element, explain, hasFixes) {
+  let latestRead = null;
 
   return async (read) => {
-    latest = read;
+    latestRead = read;
     element.replaceChildren();
     if (!read) return;
 
-    // First what happened, then the fixes, which takes longer.
+    // Fixes take longer to compute, so show the explanation without them first.
     for (const withFixes of hasFixes ? [false, true] : [false]) {
-      const answer = await explain({ ...read, with_fixes: withFixes });
-      if (latest !== read) return;
+      const response = await explain({ ...read, with_fixes: withFixes });
+      if (latestRead !== read) return;
 
-      if (answer && !answer.failure) element.replaceChildren(...explained(answer));
+      if (response && !response.failure) element.replaceChildren(...renderExplanation(response));
       if (!withFixes) element.scrollIntoView({ block: "nearest" });
     }
   };
 }
 
-/** The explanation of a stale read: the chart with its title, what happened, and the fixes. */
-function explained({ heading, sentences, svg, verdict, fixes }) {
+/** Renders a stale read's explanation: any suggested fixes, then the chart and the narrative. */
+function renderExplanation({ heading, sentences, svg, verdict, fixes }) {
   const url = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
   const image = h("img", { src: url, alt: heading, onload: () => URL.revokeObjectURL(url) });
   const story = sentences.map((text) => h("p", {}, text));

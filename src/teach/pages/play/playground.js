@@ -1,8 +1,8 @@
-// The present scenario. Each change of it is checked and run, and all parts of the page follow.
+// Owns the current scenario. Validates and reruns it after each change and keeps the UI in sync.
 
 import { byId } from "../common/dom.js";
 import { createEngine } from "../engine/engine.js";
-import { addressOf, reportBadLink, scenarioAt } from "./address.js";
+import { scenarioToHash, reportBadLink, scenarioFromHash } from "./address.js";
 import { Controls } from "./controls.js";
 import { Editor, errorList } from "./editor.js";
 import { Lessons } from "./lessons.js";
@@ -13,23 +13,23 @@ import { showPlayback } from "./playback.js";
 import { Presentation } from "./presentation.js";
 import { Results } from "./results.js";
 
-/** The text is checked after a pause of this many milliseconds in the typing. */
-const TYPING_PAUSE = 200;
+/** How long typing must pause before the scenario is validated. */
+const TYPING_DEBOUNCE_MS = 200;
 
 export class Playground {
-  /** The `name` and `text` of the present scenario, which may be invalid. */
+  /** The current scenario, as `{ name, text }`. The text may be invalid. */
   scenario = null;
-  /** Changes of the scenario take turns, so that each builds on the one before it. */
+  /** Serializes scenario changes so that each one sees the previous one's result. */
   queue = Promise.resolve();
   queued = 0;
   typingTimer = null;
 
   constructor(parts, library) {
     this.library = library;
-    // Checks are quick, and must not wait for a simulation.
+    // Validation gets its own engine to avoid head-of-line blocking behind a simulation.
     this.checker = createEngine(parts);
     const explainer = createEngine(parts);
-    const ask = (request) => explainer.ask(request);
+    const send = (request) => explainer.ask(request);
 
     this.results = new Results(createEngine(parts), {
       onFinished: (scenario) => this.panels.show(scenario),
@@ -38,7 +38,7 @@ export class Playground {
     this.chooser = new Chooser(library, { onChoose: (name) => this.choose(name) });
     this.editor = new Editor(byId("code"), { onEdit: (text) => this.type(text) });
     this.panels = new Panels(byId("panels"), {
-      world: (scenario) => showPlayback(byId("world"), scenario, ask),
+      world: (scenario) => showPlayback(byId("world"), scenario, send),
     });
 
     const onChoose = (control, choice) => this.enqueue(() => this.applyChoice(control, choice));
@@ -61,7 +61,7 @@ export class Playground {
     this.presentation = new Presentation(this.lessons, { onStep: () => this.saveAddress() });
   }
 
-  /** Opens a scenario of the library. */
+  /** Opens a library scenario by name. */
   async choose(name) {
     await this.open(this.library.get(name));
     this.saveAddress({ isNewEntry: true });
@@ -90,10 +90,10 @@ export class Playground {
     this.scenario = { ...this.scenario, text };
     this.results.outdate();
     clearTimeout(this.typingTimer);
-    this.typingTimer = setTimeout(() => this.enqueue(() => this.saveAddress()), TYPING_PAUSE);
+    this.typingTimer = setTimeout(() => this.enqueue(() => this.saveAddress()), TYPING_DEBOUNCE_MS);
   }
 
-  /** Makes a change after all earlier ones. Only the last of them is checked and run. */
+  /** Queues a change. The scenario is validated and run only once the queue drains. */
   enqueue(change) {
     this.results.outdate();
     this.panels.outdate();
@@ -112,26 +112,27 @@ export class Playground {
 
   async applyChoice(control, choice) {
     const { scenario } = this;
-    const changed = await this.checker.ask({ request: "change", ...scenario, control, choice });
-    if (!changed || this.scenario !== scenario) return;
-    if (changed.failure) {
-      byId("rejection").textContent = `${control} not changed: ${changed.failure}`;
+    const response = await this.checker.ask({ request: "change", ...scenario, control, choice });
+    if (!response || this.scenario !== scenario) return;
+    if (response.failure) {
+      byId("rejection").textContent = `${control} not changed: ${response.failure}`;
       return;
     }
 
-    this.setScenario({ name: scenario.name, text: changed.text });
+    this.setScenario({ name: scenario.name, text: response.text });
     await this.saveAddress({ isNewEntry: true });
   }
 
-  /** Searches for a setting's best value, and then enters it. Any other change cancels the search. */
+  /** Finds and applies a setting's best value. Any other change cancels the search. */
   solve(button) {
     this.enqueue(async () => {
       if (this.queued > 1) return;
-      const solved = await this.results.solve(this.scenario, button);
-      if (!solved) return;
+      const solution = await this.results.solve(this.scenario, button);
+      if (!solution) return;
 
-      byId(solved.choice ? "solution" : "rejection").textContent = solved.failure ?? solved.verdict;
-      if (solved.choice) await this.applyChoice(solved.control, solved.choice);
+      byId(solution.choice ? "solution" : "rejection").textContent =
+        solution.failure ?? solution.verdict;
+      if (solution.choice) await this.applyChoice(solution.control, solution.choice);
     });
   }
 
@@ -142,20 +143,22 @@ export class Playground {
 
   async checkAndRun() {
     const { scenario } = this;
-    const checked = await this.checker.ask({ request: "check", ...scenario });
-    if (!checked || this.scenario !== scenario || this.queued > 0) return;
+    const validation = await this.checker.ask({ request: "check", ...scenario });
+    if (!validation || this.scenario !== scenario || this.queued > 0) return;
 
-    const errors = checked.failure ? [{ message: checked.failure }] : (checked.errors ?? []);
+    const errors = validation.failure
+      ? [{ message: validation.failure }]
+      : (validation.errors ?? []);
     this.showErrors(errors);
     byId("controls").inert = errors.length > 0;
     if (errors.length > 0) return;
 
-    byId("title").textContent = checked.title || scenario.name;
-    this.controls.show(checked.controls);
-    this.results.start(scenario, checked);
+    byId("title").textContent = validation.title || scenario.name;
+    this.controls.show(validation.controls);
+    this.results.start(scenario, validation);
   }
 
-  /** Shows errors in place of the summary, and marks them in the text. An empty list clears them. */
+  /** Replaces the summary with `errors` and underlines them in the editor. Pass `[]` to clear. */
   showErrors(errors) {
     const goTo = (span) => {
       this.panels.choose("text");
@@ -167,29 +170,30 @@ export class Playground {
     if (errors.length > 0) this.results.fail();
   }
 
-  /** Writes the scenario into the address. A new entry of the history lets Back return. */
+  /** Saves the scenario in the URL. `isNewEntry` pushes a history entry so Back can undo it. */
   async saveAddress({ isNewEntry = false } = {}) {
     const { scenario } = this;
-    const address = (await addressOf(scenario, this.library)) + this.presentation.address;
-    if (this.scenario !== scenario || address === location.hash) return;
+    const hash = (await scenarioToHash(scenario, this.library)) + this.presentation.address;
+    if (this.scenario !== scenario || hash === location.hash) return;
 
-    // Unlike a change of `location.hash`, these do not reopen the scenario.
-    if (isNewEntry) history.pushState(null, "", address);
-    else history.replaceState(null, "", address);
+    // Assigning `location.hash` would fire `hashchange` and reopen the scenario.
+    if (isNewEntry) history.pushState(null, "", hash);
+    else history.replaceState(null, "", hash);
   }
 
-  /** Follows the address after Back, Forward or a pasted link. */
+  /** Loads the scenario from the URL after history navigation or a pasted link. */
   async followAddress() {
-    const address = location.hash;
-    const scenario = await scenarioAt(address, this.library);
+    const hash = location.hash;
+    const scenario = await scenarioFromHash(hash, this.library);
 
-    // Addresses decode in any order, and a pending change may write a new one. The latest wins.
+    // Decodes can finish out of order, and a queued change may rewrite the URL. The latest hash
+    // wins.
     await this.queue;
-    if (address !== location.hash) return;
+    if (hash !== location.hash) return;
 
     const isOpen = scenario?.name === this.scenario.name && scenario.text === this.scenario.text;
     if (scenario && !isOpen) await this.open(scenario);
-    if (!scenario) reportBadLink(address);
+    if (!scenario) reportBadLink(hash);
     this.presentation.follow(location.hash);
   }
 }

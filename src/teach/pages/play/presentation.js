@@ -1,21 +1,21 @@
-// A lesson for a projector: large type, and one of its parts at a time.
+// Turns a lesson into a slide show for a projector, with large text and one section per slide.
 
 import { byId, dropFocus } from "../common/dom.js";
 
-/** The first step that shows the answer. It follows the story and the question. */
+/** Index of the step that reveals the answer, after the story (0) and the question (1). */
 const RESULT_STEP = 2;
-/** Marks a presentation in the address: `#05-what-a-ttl-costs&present=3`. */
+/** URL hash parameter that enables presentation mode, as in `#05-what-a-ttl-costs&present=3`. */
 export const PRESENT = "&present";
 
-/** Presenters send these keys. */
+/** Presentation remotes send Page Up and Page Down. */
 const PAGE_KEYS = { PageDown: 1, PageUp: -1 };
 const ARROW_KEYS = { ArrowRight: 1, ArrowLeft: -1 };
 
 export class Presentation {
-  /** The position among the parts of the lesson; null outside a presentation. */
+  /** Index of the visible lesson section, or null when not presenting. */
   step = null;
 
-  /** Calls `onStep()` after each step and at the end. */
+  /** Wires up navigation. Calls `onStep()` on every step change and on exit. */
   constructor(lessons, { onStep }) {
     this.lessons = lessons;
     this.onStep = onStep;
@@ -31,14 +31,14 @@ export class Presentation {
     return this.step !== null;
   }
 
-  /** The part of the address that names the present step. */
+  /** The URL hash suffix for the current step. Empty when not presenting. */
   get address() {
     return this.isOn ? `${PRESENT}=${this.step + 1}` : "";
   }
 
-  /** Shows the step that an address names, or ends the presentation if it names none. */
-  follow(address) {
-    const [, suffix] = address.split(PRESENT);
+  /** Jumps to the step in `hash`, or exits the presentation if there isn't one. */
+  follow(hash) {
+    const [, suffix] = hash.split(PRESENT);
     if (suffix !== undefined && this.lessons.lesson) {
       const number = Number(suffix.slice("=".length)) || 1;
       this.go(number - 1);
@@ -53,7 +53,7 @@ export class Presentation {
     this.draw();
   }
 
-  /** The class has predicted, so the answer follows. */
+  /** Advances to the answer once the audience's prediction is submitted. */
   revealed() {
     if (this.isOn && this.step < RESULT_STEP) this.go(RESULT_STEP);
   }
@@ -75,9 +75,9 @@ export class Presentation {
     byId("steps").hidden = !this.isOn;
     byId("position").textContent = `${this.step + 1} / ${this.lessons.parts.length}`;
 
-    // Arrow keys must not reach a control that is no longer visible.
+    // Drop focus so that a now-hidden control doesn't capture the arrow keys.
     dropFocus();
-    // The space bar plays.
+    // Let the space bar start playback.
     if (name === "world") host.querySelector(".play")?.focus();
 
     document.dispatchEvent(new Event("textsize"));
@@ -94,7 +94,7 @@ export class Presentation {
       return;
     }
 
-    // In fields, arrow keys keep their meaning.
+    // Don't steal arrow keys from form fields.
     const isField = event.target.matches("input, select, textarea");
     const direction = PAGE_KEYS[event.key] ?? (isField ? undefined : ARROW_KEYS[event.key]);
     if (direction) {

@@ -1,43 +1,43 @@
-// Runs the current scenario and shows its results. The engine words and draws them, as for the
-// report of `edgelag run`; nothing here computes or formats a value.
+// Runs the current scenario and displays the results. The engine computes, formats, and charts
+// every metric, just as it does for the `edgelag run` report.
 
 import { byId, h } from "../common/dom.js";
 import { seconds } from "../common/format.js";
 
-/** The trials of a first estimate. With fewer, nearly every value would be marked as uncertain. */
+/** Trial count for the first estimate. Any fewer would flag almost every metric as uncertain. */
 const FIRST_TRIALS = 3;
-/** Simulated operations per second, roughly. */
+/** Approximate simulator throughput, used to predict run time. */
 const OPERATIONS_PER_SECOND = 5e5;
-/** A first estimate that takes longer starts only on request. */
-const LONG_SECONDS = 10;
+/** If the first estimate is expected to take this long, the user has to click Run. */
+const MAX_AUTORUN_SECONDS = 10;
 
-/** The parts of the engine's report, which are also the ids of their elements. */
+/** Report section names, which double as element IDs. */
 const REPORT_PARTS = ["summary", "tiles", "map", "details"];
 
 /**
- * The root element has the state in `data-state`, for the style sheet:
+ * The results pane. Exposes its state to CSS through `data-state` on the root element:
  *
- * - `outdated`: the results belong to an earlier scenario, or there are none yet;
- * - `provisional`: they are a first estimate for this scenario;
- * - `finished`;
- * - `failed`: errors take their place.
+ * - `outdated`: results are missing or came from an earlier scenario.
+ * - `provisional`: a first estimate is showing.
+ * - `finished`: the full run is showing.
+ * - `failed`: errors are showing instead of results.
  */
 export class Results {
-  /** The results on the page, with the `scenario` that they belong to. */
+  /** The displayed results, including the `scenario` that produced them. */
   shown = null;
-  /** What they are compared with. */
+  /** The previous scenario's results, used to show deltas. */
   baseline = null;
-  /** The scenario that is running; null if its results would be outdated. */
-  wanted = null;
+  /** The scenario being simulated, or null if the run finished or was superseded. */
+  activeScenario = null;
 
-  /** Calls `onFinished(scenario)` and `onFailure(message)`. */
+  /** Calls `onFinished(scenario)` after a full run and `onFailure(message)` if a run fails. */
   constructor(engine, { onFinished, onFailure }) {
     this.engine = engine;
     this.onFinished = onFinished;
     this.onFailure = onFailure;
   }
 
-  /** Forgets the results, because the next scenario is no change of this one. */
+  /** Discards the results and baseline before switching to an unrelated scenario. */
   clear() {
     this.outdate();
     this.shown = null;
@@ -46,8 +46,8 @@ export class Results {
   }
 
   outdate() {
-    if (this.wanted) this.engine.stop();
-    this.wanted = null;
+    if (this.activeScenario) this.engine.stop();
+    this.activeScenario = null;
     setState("outdated", "Simulating…");
   }
 
@@ -56,11 +56,11 @@ export class Results {
     setState("failed", "No results");
   }
 
-  /** Runs a scenario that the engine has `checked`; a long one only on request. */
-  start(scenario, checked) {
-    const wait = (checked.operations * FIRST_TRIALS) / OPERATIONS_PER_SECOND;
-    const run = () => this.run(scenario, checked);
-    if (wait < LONG_SECONDS) {
+  /** Runs a validated scenario, or shows a Run button if it's expected to be slow. */
+  start(scenario, validation) {
+    const estimatedSeconds = (validation.operations * FIRST_TRIALS) / OPERATIONS_PER_SECOND;
+    const run = () => this.run(scenario, validation);
+    if (estimatedSeconds < MAX_AUTORUN_SECONDS) {
       run();
       return;
     }
@@ -68,14 +68,14 @@ export class Results {
     const button = h("button", { type: "button", id: "run", onclick: run }, "Run");
     setState(
       "outdated",
-      `A first estimate takes about ${seconds(Number(wait.toPrecision(1)))}. `,
+      `A first estimate takes about ${seconds(Number(estimatedSeconds.toPrecision(1)))}. `,
       button,
     );
   }
 
-  async run(scenario, checked) {
+  async run(scenario, validation) {
     this.outdate();
-    this.wanted = scenario;
+    this.activeScenario = scenario;
     if (this.shown && this.shown.scenario.text !== scenario.text)
       this.baseline = this.shown.baseline;
 
@@ -83,14 +83,14 @@ export class Results {
       request: "run",
       ...scenario,
       baseline: this.baseline,
-      is_editable: checked.controls.length > 0,
+      is_editable: validation.controls.length > 0,
     };
     if (!(await this.showRun(scenario, { ...request, trials: FIRST_TRIALS }))) return;
     setState("provisional", "First estimate; refining…");
 
     if (!(await this.showRun(scenario, { ...request, files: ["report.html", "summary.csv"] })))
       return;
-    this.wanted = null;
+    this.activeScenario = null;
     setState("finished", this.baseline ? "Results, compared with the previous run" : "Results");
     this.onFinished(scenario);
   }
@@ -98,17 +98,17 @@ export class Results {
   /** Runs the search behind a solve button. Returns null if a later change cancels it. */
   async solve(scenario, control) {
     this.outdate();
-    this.wanted = scenario;
+    this.activeScenario = scenario;
     setState("outdated", "Searching…");
 
-    const solved = await this.engine.ask({ request: "solve", ...scenario, control });
-    return this.wanted === scenario ? solved : null;
+    const solution = await this.engine.ask({ request: "solve", ...scenario, control });
+    return this.activeScenario === scenario ? solution : null;
   }
 
-  /** Returns false if the run has failed, or is no longer wanted. */
+  /** Sends a run request and shows the results. Returns false if it failed or was superseded. */
   async showRun(scenario, request) {
     const results = await this.engine.ask(request);
-    if (!results || this.wanted !== scenario) return false;
+    if (!results || this.activeScenario !== scenario) return false;
     if (results.failure) {
       this.onFailure(results.failure);
       return false;
@@ -125,10 +125,13 @@ function setState(state, ...message) {
   byId("state").replaceChildren(...message);
 }
 
-/** Fills an element with a part of the report, in which the engine has escaped all names. */
+/**
+ * Inserts a report section, preserving which `<details>` are open. `html` is safe to insert because
+ * the engine escapes all names.
+ */
 function showExcerpt(element, html) {
-  const folds = () => [...element.querySelectorAll("details")];
-  const wasOpen = new Map(folds().map((fold) => [fold.id, fold.open]));
+  const sections = () => [...element.querySelectorAll("details")];
+  const wasOpen = new Map(sections().map((section) => [section.id, section.open]));
   element.innerHTML = html;
-  for (const fold of folds()) fold.open = wasOpen.get(fold.id) ?? fold.open;
+  for (const section of sections()) section.open = wasOpen.get(section.id) ?? section.open;
 }

@@ -1,15 +1,15 @@
-// The buttons that take a result elsewhere: the link, and the downloads.
+// The share and download buttons.
 
 import { byId, h } from "../common/dom.js";
 
-/** How long the page says that the link was copied, in milliseconds. */
-const COPIED_NOTICE = 6000;
+/** How long the "Link copied" notice stays visible. */
+const COPIED_NOTICE_MS = 6000;
 
 export function addSharing(playground) {
   byId("share").addEventListener("click", async () => {
     await playground.saveAddress();
     byId("shared").textContent = copyLink();
-    setTimeout(() => byId("shared").replaceChildren(), COPIED_NOTICE);
+    setTimeout(() => byId("shared").replaceChildren(), COPIED_NOTICE_MS);
   });
 
   const downloadResult = (name, type) => download(name, playground.results.shown.files[name], type);
@@ -22,12 +22,13 @@ export function addSharing(playground) {
   });
 }
 
-/** Copies the address of the page, and says what happened. */
+/** Copies the page URL to the clipboard and returns a status message. */
 function copyLink() {
-  // The path of a file on this disk means nothing elsewhere.
+  // A local path is useless on another machine, so copy only the hash of a `file:` URL.
   const isFile = location.protocol === "file:";
 
-  // `navigator.clipboard` does not exist in a page that another machine serves by HTTP.
+  // Use `execCommand` because `navigator.clipboard` is unavailable over plain HTTP, except on
+  // localhost.
   const field = h("textarea", { class: "unseen" }, isFile ? location.hash : location.href);
   byId("top").append(field);
   field.select();

@@ -1,21 +1,21 @@
-// The button that switches between light and dark colors. Until it is used, the system decides.
+// The light/dark theme toggle. The page follows the system theme until the first click.
 
-export function themeButton() {
+export function initThemeButton() {
   const button = document.getElementById("theme");
   const { dataset } = document.documentElement;
-  const darkSystem = matchMedia("(prefers-color-scheme: dark)");
+  const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 
-  const isDark = () => (dataset.theme ? dataset.theme === "dark" : darkSystem.matches);
-  const showLabel = () => {
+  const isDark = () => (dataset.theme ? dataset.theme === "dark" : prefersDark.matches);
+  const updateLabel = () => {
     button.textContent = isDark() ? "Light" : "Dark";
   };
 
   button.addEventListener("click", () => {
     dataset.theme = isDark() ? "light" : "dark";
-    showLabel();
+    updateLabel();
   });
-  darkSystem.addEventListener("change", showLabel);
+  prefersDark.addEventListener("change", updateLabel);
 
-  showLabel();
+  updateLabel();
   button.hidden = false;
 }

@@ -1,25 +1,25 @@
-// Helpers that the map and the strip share.
+// Drawing helpers shared by the map and the timeline strip.
 
 import { h, s, textWidth } from "../common/dom.js";
 
-/** Narrower pictures have smaller stores, shorter names and fewer ticks. */
+/** Below this width, views use smaller store icons, shorter labels, and fewer ticks. */
 export const NARROW_WIDTH = 560;
 
 export function clamp(value, low, high) {
   return Math.min(Math.max(value, low), high);
 }
 
-/** The SVG transform that moves the origin to a point. */
+/** Formats an SVG `translate` transform, rounded to one decimal place. */
 export function translation(x, y) {
   return `translate(${x.toFixed(1)} ${y.toFixed(1)})`;
 }
 
-export function avoidsMotion() {
+export function prefersReducedMotion() {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }
 
-/** Truncates a text to a width and marks the cut with an ellipsis. */
-export function fitted(text, width) {
+/** Truncates `text` with an ellipsis if it's wider than `width`. */
+export function truncateToWidth(text, width) {
   if (textWidth(text) <= width) return text;
 
   const characters = [...text];
@@ -29,12 +29,12 @@ export function fitted(text, width) {
   return `${characters.join("")}…`;
 }
 
-/** An icon, which is drawn around the origin, and its meaning. */
+/** Creates a legend entry. `icon` must be centered on the origin. */
 export function legendItem(icon, text) {
   return h("li", {}, s("svg", { viewBox: "-10 -10 20 20", width: 18, height: 18 }, icon), text);
 }
 
-/** An axis label centered at x, shifted if it would leave the picture. */
+/** Creates a tick label centered at `x`, nudged inward if it would overflow the chart `width`. */
 export function tickText(label, x, y, width) {
   const half = textWidth(label) / 2 + 1;
   const center = Math.max(Math.min(x, width - half), half);
@@ -42,28 +42,28 @@ export function tickText(label, x, y, width) {
 }
 
 /**
- * Calls `draw` with the width of an element, now and after each change. The width is in units of a
- * sixteenth of the page's text size, so pictures grow with the text.
+ * Calls `draw` with the element's width, both immediately and whenever the width changes. The unit
+ * is 1/16 rem, so graphics scale with the root font size.
  */
 export function onWidth(element, draw) {
-  let last = 0;
-  const look = () => {
+  let lastWidth = 0;
+  const measure = () => {
     const zoom = parseFloat(getComputedStyle(document.documentElement).fontSize) / 16;
     const width = Math.floor(element.clientWidth / zoom);
-    if (width > 0 && width !== last) {
-      last = width;
+    if (width > 0 && width !== lastWidth) {
+      lastWidth = width;
       draw(width);
     }
   };
 
-  // Deferred, because drawing may change widths that the observer is reporting.
-  new ResizeObserver(() => requestAnimationFrame(look)).observe(element);
+  // Wait for the next frame: drawing can resize the element and cause a ResizeObserver loop.
+  new ResizeObserver(() => requestAnimationFrame(measure)).observe(element);
 
-  // A presentation changes the size of the text, but not the width.
-  document.addEventListener("textsize", function again() {
-    if (element.isConnected) look();
-    else document.removeEventListener("textsize", again);
+  // Presentation mode changes the font size without resizing the element.
+  document.addEventListener("textsize", function onTextSize() {
+    if (element.isConnected) measure();
+    else document.removeEventListener("textsize", onTextSize);
   });
 
-  look();
+  measure();
 }

@@ -1,32 +1,32 @@
-// Messages on their way across the map.
+// Animates in-flight messages on the map.
 
 import { s } from "../common/dom.js";
 import { clamp, translation } from "./drawing.js";
-import { STORE_SHAPES, fittedSize } from "./live_map.js";
+import { STORE_SHAPES, versionFontSize } from "./live_map.js";
 
-/** Signs of messages without a value, around the origin. */
-const MESSAGE_SIGNS = {
+/** Icons for messages that carry no value, as SVG paths centered on the origin. */
+const MESSAGE_ICONS = {
   request: "M-3.2 0A3.2 3.2 0 1 1 3.2 0A3.2 3.2 0 1 1 -3.2 0Z",
   confirmation: "M-4 0.2L-1 3.2L4.2 -3",
   purge: "M-4 -4L4 4M4 -4L-4 4",
   unknown: "M-2 0A2 2 0 1 1 2 0A2 2 0 1 1 -2 0Z",
 };
-/** The outlines of messages with a value. */
-const VALUE_SIGNS = {
+/** Outlines drawn around the version number when a message carries a value. */
+const VALUE_ICONS = {
   answer: STORE_SHAPES.edge(8),
   write: STORE_SHAPES.replica(7.5),
   gossip: STORE_SHAPES.local(10.5),
 };
-/** The length of a message's tail, as a share of its way. */
-const TAIL = 0.22;
-/** Stores cover this share of a way at each end, so messages skip it. */
-const SHARE_BELOW_STORES = 0.1;
-/** A longer step leaves the map on one side and returns on the other. */
-const LONGEST_STEP = 150;
+/** Length of the tail behind a message, as a fraction of the flight path. */
+const TAIL_FRACTION = 0.22;
+/** Fraction of the path that messages skip at each end, where store icons would hide them. */
+const PATH_INSET = 0.1;
+/** A horizontal jump larger than this means that the path wraps around the map edge. */
+const WRAP_DISTANCE = 150;
 
-/** The position on a path after a share of its points. */
-function pointAt(path, share) {
-  const exact = clamp(share, 0, 1) * (path.length - 1);
+/** Interpolates the point `fraction` of the way along `path`, weighting all segments equally. */
+function pointAt(path, fraction) {
+  const exact = clamp(fraction, 0, 1) * (path.length - 1);
   const index = Math.min(Math.floor(exact), path.length - 2);
   const rest = exact - index;
 
@@ -35,15 +35,15 @@ function pointAt(path, share) {
   return [ax + (bx - ax) * rest, ay + (by - ay) * rest];
 }
 
-/** The part of a path between two shares, as SVG lines. */
-function partOf(path, from, to) {
+/** Returns SVG path data for the section of `path` between the fractions `from` and `to`. */
+function subpath(path, from, to) {
   const steps = path.length - 1;
   const inside = path.slice(Math.ceil(from * steps), Math.floor(to * steps) + 1);
 
   let lines = "";
   let lastX = null;
   for (const [x, y] of [pointAt(path, from), ...inside, pointAt(path, to)]) {
-    const jumps = lastX === null || Math.abs(x - lastX) > LONGEST_STEP;
+    const jumps = lastX === null || Math.abs(x - lastX) > WRAP_DISTANCE;
     lines += `${jumps ? "M" : "L"}${x.toFixed(1)} ${y.toFixed(1)}`;
     lastX = x;
   }
@@ -51,19 +51,19 @@ function partOf(path, from, to) {
 }
 
 function carriesValue(message) {
-  return message.version !== null && message.kind in VALUE_SIGNS;
+  return message.version !== null && message.kind in VALUE_ICONS;
 }
 
-/** The sign of a message, with the version that it carries. */
-function messageSign(message) {
+/** Creates a message's icon, labeled with the version if the message carries a value. */
+function messageIcon(message) {
   if (!carriesValue(message)) {
-    const d = MESSAGE_SIGNS[message.kind] ?? MESSAGE_SIGNS.unknown;
+    const d = MESSAGE_ICONS[message.kind] ?? MESSAGE_ICONS.unknown;
     return [s("path", { class: "sign", d })];
   }
 
-  const size = fittedSize(String(message.version), 9.5);
+  const size = versionFontSize(String(message.version), 9.5);
   return [
-    s("path", { class: "sign", d: VALUE_SIGNS[message.kind] }),
+    s("path", { class: "sign", d: VALUE_ICONS[message.kind] }),
     s("text", { class: "version", y: 3.3, "font-size": size }, message.version),
   ];
 }
@@ -77,45 +77,45 @@ function messageClasses(message, look, selectedRequest) {
 }
 
 export class Flights {
-  /** `isStill` draws messages in the middle of their way. */
+  /** Creates the view. With `isStill` (reduced motion), messages stay at their path's midpoint. */
   constructor(map, replay, { isStill }) {
     this.map = map;
     this.replay = replay;
     this.isStill = isStill;
-    /** The path and the elements of each message on the map. */
+    /** Maps each visible message to its path and SVG elements. */
     this.flights = new Map();
   }
 
-  /** Forgets all elements, after the map was drawn again. */
+  /** Drops the cached elements. Call this after the map redraws. */
   reset() {
     this.flights.clear();
   }
 
-  /** Unless `selectedRequest` is null, the messages of other requests are pale. */
+  /** Draws the messages in flight at `t`. A non-null `selectedRequest` dims all other requests. */
   show(t, selectedRequest) {
-    const underWay = new Set(this.replay.underWay(t));
+    const inFlight = new Set(this.replay.inFlight(t));
     for (const [message, flight] of this.flights) {
-      if (underWay.has(message)) continue;
+      if (inFlight.has(message)) continue;
       flight.root.remove();
       this.flights.delete(message);
     }
 
-    for (const message of underWay) {
+    for (const message of inFlight) {
       const path = this.map.flightPath(message.from, message.to);
       if (!path) continue;
 
       const flight = this.flights.get(message) ?? this.add(message, path);
-      const look = this.replay.lookOf(message.version, t);
+      const look = this.replay.versionState(message.version, t);
       flight.root.setAttribute("class", messageClasses(message, look, selectedRequest));
       this.move(message, flight, t);
     }
   }
 
   add(message, path) {
-    const way = s("path", { class: "way", d: partOf(path, 0, 1) });
+    const route = s("path", { class: "way", d: subpath(path, 0, 1) });
     const tail = s("path", { class: "tail" });
-    const head = s("g", { class: "head" }, messageSign(message));
-    const root = s("g", {}, way, tail, head);
+    const head = s("g", { class: "head" }, messageIcon(message));
+    const root = s("g", {}, route, tail, head);
     this.map.layers.flights.append(root);
 
     const flight = { path, root, tail, head };
@@ -126,13 +126,13 @@ export class Flights {
   move(message, { path, root, tail, head }, t) {
     let progress = (t - message.start) / (message.end - message.start);
     if (message.is_lost) {
-      // It gets only half the way, and fades.
+      // A lost message fades out and vanishes at the halfway point.
       root.style.opacity = String(Math.min(2 - 2 * progress, 1));
       progress /= 2;
     }
 
-    const share = this.isStill ? 0.5 : SHARE_BELOW_STORES + (1 - 2 * SHARE_BELOW_STORES) * progress;
-    tail.setAttribute("d", partOf(path, Math.max(share - TAIL, 0), share));
-    head.setAttribute("transform", translation(...pointAt(path, share)));
+    const fraction = this.isStill ? 0.5 : PATH_INSET + (1 - 2 * PATH_INSET) * progress;
+    tail.setAttribute("d", subpath(path, Math.max(fraction - TAIL_FRACTION, 0), fraction));
+    head.setAttribute("transform", translation(...pointAt(path, fraction)));
   }
 }

@@ -1,4 +1,4 @@
-// The map of a recording: replicas and caches with their current versions.
+// Shows on a map which version each replica and cache holds as a recording plays.
 
 import { fill, s } from "../common/dom.js";
 import { seconds } from "../common/format.js";
@@ -7,7 +7,7 @@ import { NARROW_WIDTH, clamp } from "./drawing.js";
 import { WorldMap } from "./map.js";
 import { STORE_NAMES, versionName } from "./moments.js";
 
-/** The outlines of stores, around the origin. */
+/** SVG path builders by store kind. Each takes a radius and centers its shape on the origin. */
 export const STORE_SHAPES = {
   replica: (r) => `M${-r} ${-r}H${r}V${r}H${-r}Z`,
   upper: (r) => {
@@ -19,22 +19,23 @@ export const STORE_SHAPES = {
   edge: (r) => `M0 ${-r}A${r} ${r} 0 1 1 0 ${r}A${r} ${r} 0 1 1 0 ${-r}Z`,
   local: (r) => `M0 ${-r}L${r} 0L0 ${r}L${-r} 0Z`,
 };
-/** Messages keep this distance from the upper edge of the map. */
-const MAP_EDGE = 10;
-/** With more locations, stores are drawn as small dots without versions. */
-const MOST_LARGE_PINS = 40;
-/** Up to this many pins leave room for a name between them. */
-const MOST_SPACIOUS_PINS = 8;
-/** On a small map, pins may never all fit. */
-const MOST_SEPARATION_ROUNDS = 200;
+/** Minimum distance between a flight path and the top of the map. */
+const MAP_TOP_MARGIN = 10;
+/** If more locations than this have stores, the icons shrink to dots with no version label. */
+const MAX_LARGE_PINS = 40;
+/** Maps with at most this many pins get extra vertical spacing for labels. */
+const MAX_SPACIOUS_PINS = 8;
+/** Caps overlap removal, which may never converge on a small map. */
+const MAX_SEPARATION_ROUNDS = 200;
 
-/** The text size at which a version fits into a shape. */
-export function fittedSize(version, radius) {
+/** Returns a font size that fits the `version` string inside an icon with the given radius. */
+export function versionFontSize(version, radius) {
   return (radius * Math.min(1, 2.4 / version.length)).toFixed(1);
 }
 
 /**
- * Moves two pins apart by the shortest way, in their true order. Returns whether they overlapped.
+ * Separates two pins along the axis of least overlap, pushing them toward their geographic order.
+ * Returns whether they overlapped.
  */
 function pushApart(a, b, height) {
   const overlapX = a.reach + b.reach + 4 - Math.abs(b.x - a.x);
@@ -49,43 +50,43 @@ function pushApart(a, b, height) {
   return true;
 }
 
-/** An arc between two pins that stays on the map. */
+/** Returns a parabolic arc between two pins, flattened as needed to stay on the map. */
 function arcBetween(a, b) {
-  const room = (a.y + b.y) / 2 - MAP_EDGE;
+  const room = (a.y + b.y) / 2 - MAP_TOP_MARGIN;
   const rise = Math.max(Math.min(Math.hypot(b.x - a.x, b.y - a.y) * 0.2, room), 0);
 
   const points = [];
   for (let step = 0; step <= GREAT_CIRCLE_STEPS; step += 1) {
-    const share = step / GREAT_CIRCLE_STEPS;
-    const height = 4 * share * (1 - share) * rise;
-    points.push([a.x + (b.x - a.x) * share, a.y + (b.y - a.y) * share - height]);
+    const fraction = step / GREAT_CIRCLE_STEPS;
+    const height = 4 * fraction * (1 - fraction) * rise;
+    points.push([a.x + (b.x - a.x) * fraction, a.y + (b.y - a.y) * fraction - height]);
   }
   return points;
 }
 
-/** Bends a way from `a` to `b` to the right, so that both directions are visible. */
-function bentWay(way, a, b) {
-  const [startX, startY] = way[0];
-  const [endX, endY] = way.at(-1);
+/** Bows the route from `a` to `b` to the right so that it doesn't overlap the return route. */
+function bendRoute(route, a, b) {
+  const [startX, startY] = route[0];
+  const [endX, endY] = route.at(-1);
   const bend = Math.min(Math.hypot(endX - startX, endY - startY) * 0.07, 14);
 
-  return way.map(([x, y], index) => {
-    // The ends follow pins that were moved apart.
-    const share = index / (way.length - 1);
-    const movedX = x + (a.x - startX) * (1 - share) + (b.x - endX) * share;
-    const movedY = y + (a.y - startY) * (1 - share) + (b.y - endY) * share;
+  return route.map(([x, y], index) => {
+    // Overlap removal may have moved the pins, so shift the route to meet them.
+    const fraction = index / (route.length - 1);
+    const movedX = x + (a.x - startX) * (1 - fraction) + (b.x - endX) * fraction;
+    const movedY = y + (a.y - startY) * (1 - fraction) + (b.y - endY) * fraction;
 
-    const [nextX, nextY] = way[Math.min(index + 1, way.length - 1)];
-    const [lastX, lastY] = way[Math.max(index - 1, 0)];
+    const [nextX, nextY] = route[Math.min(index + 1, route.length - 1)];
+    const [lastX, lastY] = route[Math.max(index - 1, 0)];
     const dx = nextX - lastX;
     const dy = nextY - lastY;
-    const side = (bend * Math.sin(Math.PI * share)) / (Math.hypot(dx, dy) || 1);
-    return [movedX - dy * side, Math.max(movedY + dx * side, MAP_EDGE)];
+    const side = (bend * Math.sin(Math.PI * fraction)) / (Math.hypot(dx, dy) || 1);
+    return [movedX - dy * side, Math.max(movedY + dx * side, MAP_TOP_MARGIN)];
   });
 }
 
-/** What a group of stores holds, in words. */
-function heldText(group, { look, version, age, expiresIn, copies = 0 }) {
+/** Describes a store group's state, as returned by `Replay.held`. */
+function describeStoreGroup(group, { look, version, age, expiresIn, copies = 0 }) {
   let name = STORE_NAMES[group.kind];
   if (group.members.length > 1) name = `${copies} of ${group.members.length} ${name}s`;
   if (look === "down" || look === "empty") return `${name}: ${look}`;
@@ -98,7 +99,7 @@ function heldText(group, { look, version, age, expiresIn, copies = 0 }) {
 }
 
 export class LiveMap extends WorldMap {
-  /** Called after each drawing. */
+  /** Callback that runs after every redraw. */
   onDrawn = null;
 
   constructor(host, replay, actions) {
@@ -110,20 +111,20 @@ export class LiveMap extends WorldMap {
     this.draw();
   }
 
-  /** On narrow screens, the sea gets more room, for notes and for pins that are moved apart. */
+  /** Pads the projection vertically on narrow screens to fit notes and displaced pins. */
   projection() {
     const project = super.projection();
-    const added = Math.max(Math.round(Math.min(this.width * 0.72, 330)) - this.ground, 0);
-    this.ground += added;
+    const padding = Math.max(Math.round(Math.min(this.width * 0.72, 330)) - this.ground, 0);
+    this.ground += padding;
 
     return (lon, lat) => {
       const [x, y] = project(lon, lat);
-      return [x, y + added * 0.6];
+      return [x, y + padding * 0.6];
     };
   }
 
   draw() {
-    // The constructor of the parent class draws before the recording is known.
+    // The superclass constructor calls `draw` before `this.replay` is set.
     if (!this.replay) return;
     super.draw();
 
@@ -136,28 +137,26 @@ export class LiveMap extends WorldMap {
     this.onDrawn?.();
   }
 
-  /**
-   * Pins must not overlap, so they are moved apart. Lines connect them with their true positions.
-   */
+  /** Positions the pins and spreads out overlaps, saving each `truePosition` for a leader line. */
   locate(project) {
     super.locate(project);
 
     const withStores = this.pins.filter((pin) => pin.groups.length > 0);
-    const isCrowded = withStores.length > MOST_LARGE_PINS;
+    const isCrowded = withStores.length > MAX_LARGE_PINS;
     if (isCrowded) this.radius = 4;
     else this.radius = this.width < NARROW_WIDTH ? 8 : 11;
 
     for (const pin of this.pins) {
       pin.truePosition = { x: pin.x, y: pin.y };
-      // Half the width of the pin.
+      // `reach` is the pin's half-width.
       pin.reach = pin.groups.length === 0 ? 3 : pin.groups.length * (this.radius + 3);
     }
     if (!isCrowded) this.separate();
   }
 
   separate() {
-    const height = this.radius * 2 + (this.pins.length <= MOST_SPACIOUS_PINS ? 26 : 10);
-    for (let round = 0; round < MOST_SEPARATION_ROUNDS; round += 1) {
+    const height = this.radius * 2 + (this.pins.length <= MAX_SPACIOUS_PINS ? 26 : 10);
+    for (let round = 0; round < MAX_SEPARATION_ROUNDS; round += 1) {
       let hasMoved = false;
       for (const [index, a] of this.pins.entries()) {
         for (const b of this.pins.slice(index + 1)) {
@@ -173,11 +172,11 @@ export class LiveMap extends WorldMap {
     }
   }
 
-  pinOf(location) {
+  pinAt(location) {
     return this.pins.find((pin) => pin.index === location);
   }
 
-  namesOf(pin) {
+  labelsFor(pin) {
     return [pin.city, pin.name];
   }
 
@@ -185,12 +184,12 @@ export class LiveMap extends WorldMap {
     return { r: pin.reach, rise: Math.min(pin.reach, this.radius + 3), look: "stores" };
   }
 
-  /** The clock lies on wide maps, and above narrow ones (world.css). */
+  /** Reserves space for the clock, which overlays the map only in wide layouts (see world.css). */
   covered() {
     return this.width < 704 ? [] : [{ x: 0, y: 0, w: 250, h: 60 }];
   }
 
-  /** The element of a pin, with one shape for each of its groups of stores. */
+  /** Creates a pin's SVG element, with one icon per store group. */
   dot(painted) {
     const { pin } = painted;
     const element = super.dot({ ...painted, label: this.describe(pin) });
@@ -218,9 +217,9 @@ export class LiveMap extends WorldMap {
 
   storeShape(element, group, x) {
     const d = STORE_SHAPES[group.kind](this.radius);
-    const around = STORE_SHAPES[group.kind](this.radius + 3.5);
-    const track = group.kind !== "replica" && s("path", { class: "track", d: around });
-    const ring = s("path", { class: "ring", d: around, pathLength: 1 });
+    const ringPath = STORE_SHAPES[group.kind](this.radius + 3.5);
+    const track = group.kind !== "replica" && s("path", { class: "track", d: ringPath });
+    const ring = s("path", { class: "ring", d: ringPath, pathLength: 1 });
     const text = s("text", { class: "version", y: this.radius * 0.36 }, "");
     const body = s("path", { class: "body", d });
 
@@ -230,7 +229,7 @@ export class LiveMap extends WorldMap {
     return { group, shape, ring, text, drawn: "" };
   }
 
-  /** Shows what all stores hold. */
+  /** Updates every store icon and fault ring to its state at time `t`. */
   showStores(t) {
     this.time = t;
 
@@ -246,7 +245,7 @@ export class LiveMap extends WorldMap {
     const { look, version, left } = this.replay.held(store.group, t);
     store.ring.setAttribute("stroke-dasharray", `${left ?? 0} 1`);
 
-    // Only the ring changes with each frame.
+    // Only the TTL ring changes every frame. Skip the other DOM updates when possible.
     const drawn = `${look} ${version}`;
     if (drawn === store.drawn) return;
     store.drawn = drawn;
@@ -254,36 +253,39 @@ export class LiveMap extends WorldMap {
     const name = look === "down" ? "×" : String(version ?? "");
     store.shape.setAttribute("class", `store ${store.group.kind} ${look}`);
     store.text.textContent = this.radius < 6 ? "" : name;
-    store.text.setAttribute("font-size", fittedSize(name, this.radius));
+    store.text.setAttribute("font-size", versionFontSize(name, this.radius));
   }
 
-  /** What the stores of a pin hold, in words. */
+  /** Describes the current state of a pin's stores, for the caption and for screen readers. */
   describe(pin) {
     if (pin.groups.length === 0) return `${pin.city}; clients only`;
 
     const t = this.time ?? this.replay.from;
-    const parts = pin.groups.map((group) => heldText(group, this.replay.held(group, t)));
+    const parts = pin.groups.map((group) => describeStoreGroup(group, this.replay.held(group, t)));
     return [pin.city, ...parts].join("; ");
   }
 
-  /** The points of the way from one location to another; null if the map lacks one of them. */
+  /** Returns the memoized polyline between two locations, or null if either has no pin. */
   flightPath(from, to) {
-    const name = `${from} ${to}`;
-    if (!this.flightPaths.has(name)) {
-      const a = this.pinOf(from);
-      const b = this.pinOf(to);
-      this.flightPaths.set(name, a && b ? bentWay(this.way(a, b), a, b) : null);
+    const key = `${from} ${to}`;
+    if (!this.flightPaths.has(key)) {
+      const a = this.pinAt(from);
+      const b = this.pinAt(to);
+      this.flightPaths.set(key, a && b ? bendRoute(this.route(a, b), a, b) : null);
     }
-    return this.flightPaths.get(name);
+    return this.flightPaths.get(key);
   }
 
-  /** The great circle between two pins, unless it leaves the map near a pole. */
-  way(a, b) {
+  /**
+   * Returns the great-circle route between two pins. Falls back to a plain arc if a pin has no
+   * coordinates or a polar route would run off the top of the map.
+   */
+  route(a, b) {
     if (a.lat === null || b.lat === null) return arcBetween(a, b);
 
     const degrees = greatCircle(a, b).flat();
     const points = degrees.map(([lon, lat]) => this.project(lon, lat));
-    const leavesMap = points.some(([, y]) => y < MAP_EDGE);
+    const leavesMap = points.some(([, y]) => y < MAP_TOP_MARGIN);
     return leavesMap ? arcBetween(a, b) : points;
   }
 }

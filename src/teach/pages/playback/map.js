@@ -1,14 +1,14 @@
-// A map of locations over an outline of the continents, with their names.
+// Draws locations as labeled pins on a world map.
 
 import { fill, s, textWidth } from "../common/dom.js";
 import { cut } from "../common/format.js";
 import { equalEarth, landRings } from "../common/globe.js";
 import { clamp, onWidth, translation } from "./drawing.js";
 
-/** The distance between rows of locations without coordinates. */
+/** Row spacing in the grid of locations that have no coordinates. */
 const ROW_PITCH = 46;
-/** The size of names, as in world.css. */
-const NAME_SIZE = 11.5;
+/** Label font size in pixels. Must match `.world .name` in world.css. */
+const PIN_LABEL_SIZE = 11.5;
 const ARROW_DIRECTIONS = {
   ArrowRight: { x: 1, y: 0 },
   ArrowLeft: { x: -1, y: 0 },
@@ -16,24 +16,24 @@ const ARROW_DIRECTIONS = {
   ArrowDown: { x: 0, y: 1 },
 };
 
-/** The range of some degrees with a margin: about `leastSpan` wide or more, and within ±`limit`. */
-function rangeWithMargin(degrees, { leastSpan, limit }) {
+/** Returns the extent of `degrees`, padded to at least `minSpan` and then clamped to ±`limit`. */
+function rangeWithMargin(degrees, { minSpan, limit }) {
   if (degrees.length === 0) return [-limit, limit];
 
   const low = Math.min(...degrees);
   const high = Math.max(...degrees);
-  const margin = Math.max((leastSpan - (high - low)) / 2, 0.2 * (high - low));
+  const margin = Math.max((minSpan - (high - low)) / 2, 0.2 * (high - low));
   return [Math.max(low - margin, -limit), Math.min(high + margin, limit)];
 }
 
-/** The projected bounds of a region that has these pins, and at least a part of a continent. */
+/** Returns a projected bounding box for `pins`, with enough padding to show part of a continent. */
 function boundsAround(pins) {
   const longitudes = pins.map((pin) => pin.lon);
   const latitudes = pins.map((pin) => pin.lat);
-  const [west, east] = rangeWithMargin(longitudes, { leastSpan: 50, limit: 180 });
-  const [south, north] = rangeWithMargin(latitudes, { leastSpan: 24, limit: 80 });
+  const [west, east] = rangeWithMargin(longitudes, { minSpan: 50, limit: 180 });
+  const [south, north] = rangeWithMargin(latitudes, { minSpan: 24, limit: 80 });
 
-  // Meridians are curved, so the corners are not enough.
+  // Meridians curve in this projection, so sample along the edges as well as at the corners.
   const steps = 20;
   const xs = [];
   for (let step = 0; step <= steps; step += 1) {
@@ -46,7 +46,7 @@ function boundsAround(pins) {
   return { left, top, width: Math.max(...xs) - left, height: top - equalEarth(0, south)[1] };
 }
 
-/** The path of all land. */
+/** Returns SVG path data for all landmasses. */
 function landPath(project) {
   const point = ([lon, lat]) => {
     const [x, y] = project(lon, lat);
@@ -56,7 +56,10 @@ function landPath(project) {
   return rings.join("");
 }
 
-/** How far a pin is in a direction. Distance across it counts more; Infinity if it is behind. */
+/**
+ * Scores `pin` for arrow-key navigation: the distance along `direction`, plus a penalty for
+ * sideways offset. Returns Infinity unless `pin` is ahead of `from`.
+ */
 function distanceToward(direction, from, pin) {
   const x = pin.x - from.x;
   const y = pin.y - from.y;
@@ -66,23 +69,24 @@ function distanceToward(direction, from, pin) {
 }
 
 /**
- * A subclass draws the pins. It defines:
+ * Base class that handles projection, label placement, and keyboard focus. Subclasses draw the pins
+ * and override:
  *
- * - `paint(pin)`: half the width `r` and half the height `rise` of a pin, and its class `look`;
- * - `namesOf(pin)`: its names, the preferred one first;
- * - `covered()`: the boxes in which no name may stand.
+ * - `paint(pin)`: returns the half-width `r`, the half-height `rise`, and the CSS class `look`.
+ * - `labelsFor(pin)`: returns candidate labels.
+ * - `covered()`: returns areas to keep free of labels.
  */
 export class WorldMap {
-  /** The size of the picture, and the height of its part with the land. */
+  /** SVG dimensions. `ground` is the height of the geographic area alone. */
   width = 0;
   height = 0;
   ground = 0;
-  /** The boxes of pins and names. */
+  /** Bounding boxes already occupied by pins, labels, and overlays. */
   taken = [];
 
   /**
-   * Calls `choose(name)` on a click or Enter, and `look(name or null)` when the pointer or the
-   * focus moves.
+   * Mounts the map in `host`. Activating a pin (click, Enter, or Space) calls `choose(name)`.
+   * Hovering or focusing a pin calls `look(name)`, and leaving it calls `look(null)`.
    */
   constructor(host, pins, { label, choose, look }) {
     this.pins = pins;
@@ -90,7 +94,7 @@ export class WorldMap {
     this.look = look;
     this.located = pins.filter((pin) => pin.lat !== null);
     this.unlocated = pins.filter((pin) => pin.lat === null);
-    /** The name of the one pin that Tab reaches. */
+    /** Name of the only pin in the tab order (roving tabindex). */
     this.cursor = pins[0]?.name ?? null;
 
     this.svg = s("svg", { class: "map", role: "group", "aria-label": label });
@@ -103,24 +107,24 @@ export class WorldMap {
     });
   }
 
-  /** @abstract @returns {any} The drawing of a pin. */
+  /** @abstract @returns {any} The pin's size and CSS class. */
   paint(_pin) {}
 
-  /** @abstract @returns {any} The names that a pin can be labeled with, the best first. */
-  namesOf(_pin) {}
+  /** @abstract @returns {any} Candidate labels for the pin, in order of preference. */
+  labelsFor(_pin) {}
 
-  /** The boxes that labels must keep clear of. */
+  /** Returns the bounding boxes that labels must avoid. */
   covered() {
     return [];
   }
 
-  /** Sets the height of the ground, and returns the function from degrees to the picture. */
+  /** Sets the map height, `ground`, and returns a function from (lon, lat) to SVG coordinates. */
   projection() {
     const bounds = boundsAround(this.located);
     const ratio = clamp(bounds.height / bounds.width, 0.42, 0.62);
-    // The controls below the map stay in sight.
-    const mostHeight = Math.max(0.42 * innerHeight, 300);
-    this.ground = Math.round(Math.min(this.width * ratio, mostHeight));
+    // Cap the height to keep the controls below the map in the viewport.
+    const maxHeight = Math.max(0.42 * innerHeight, 300);
+    this.ground = Math.round(Math.min(this.width * ratio, maxHeight));
 
     const scale = Math.min(this.width / bounds.width, this.ground / bounds.height);
     const marginX = (this.width - scale * bounds.width) / 2;
@@ -131,7 +135,7 @@ export class WorldMap {
     };
   }
 
-  /** Gives each pin its `x` and `y`. */
+  /** Sets every pin's `x` and `y`, and the total SVG height. */
   locate(project) {
     for (const pin of this.located) [pin.x, pin.y] = project(pin.lon, pin.lat);
 
@@ -143,19 +147,19 @@ export class WorldMap {
   locateBelowLand() {
     const count = this.unlocated.length;
     const pitch = count > 40 ? 30 : 90;
-    const inRow = Math.max(Math.min(Math.floor(this.width / pitch), count), 1);
+    const columns = Math.max(Math.min(Math.floor(this.width / pitch), count), 1);
 
-    for (const [at, pin] of this.unlocated.entries()) {
-      pin.x = (((at % inRow) + 0.5) / inRow) * this.width;
-      pin.y = this.ground + 34 + Math.floor(at / inRow) * ROW_PITCH;
+    for (const [index, pin] of this.unlocated.entries()) {
+      pin.x = (((index % columns) + 0.5) / columns) * this.width;
+      pin.y = this.ground + 34 + Math.floor(index / columns) * ROW_PITCH;
     }
-    this.height += Math.ceil(count / inRow) * ROW_PITCH + 18;
+    this.height += Math.ceil(count / columns) * ROW_PITCH + 18;
   }
 
   locateOnEllipse() {
     const radius = Math.min(this.width, this.height) / 2 - 40;
-    for (const [at, pin] of this.unlocated.entries()) {
-      const angle = (at / this.unlocated.length) * 2 * Math.PI - Math.PI;
+    for (const [index, pin] of this.unlocated.entries()) {
+      const angle = (index / this.unlocated.length) * 2 * Math.PI - Math.PI;
       pin.x = this.width / 2 + radius * 1.6 * Math.cos(angle);
       pin.y = this.height / 2 + radius * Math.sin(angle);
     }
@@ -169,7 +173,7 @@ export class WorldMap {
     const { width, height, ground } = this;
     fill(this.svg, { viewBox: `0 0 ${width} ${height}`, width, height }, []);
 
-    // The nested SVG clips the land at the edge of the map.
+    // A nested <svg> clips the land to the map bounds.
     const d = this.located.length > 0 ? landPath(this.project) : "";
     this.svg.replaceChildren(s("svg", { width, height: ground }, s("path", { class: "land", d })));
     if (height > ground) {
@@ -181,16 +185,16 @@ export class WorldMap {
     this.drawPins();
   }
 
-  /** Draws large pins first, so that small ones are on top; those with a role come last. */
+  /** Draws pins largest first to keep small ones visible. Pins with roles go on top. */
   drawPins() {
-    const painted = this.pins.map((pin) => ({ pin, ...this.paint(pin) }));
-    painted.sort((a, b) => a.pin.roles.length - b.pin.roles.length || b.r - a.r);
+    const markers = this.pins.map((pin) => ({ pin, ...this.paint(pin) }));
+    markers.sort((a, b) => a.pin.roles.length - b.pin.roles.length || b.r - a.r);
 
-    this.layers.pins.replaceChildren(...painted.map((one) => this.dot(one)));
-    this.drawNames(painted);
+    this.layers.pins.replaceChildren(...markers.map((marker) => this.dot(marker)));
+    this.drawNames(markers);
   }
 
-  /** The element of a pin, with only the area that reacts to the pointer. */
+  /** Creates a pin element that contains only a hit target. Subclasses add the visible shapes. */
   dot({ pin, r, look, label }) {
     const attributes = {
       class: `pin ${look}`,
@@ -211,16 +215,18 @@ export class WorldMap {
     return s("g", attributes, s("circle", { class: "target", r: Math.max(r + 2, 9) }));
   }
 
-  /** Draws the names that fit. Pins with a role come first, then the largest. */
-  drawNames(painted) {
+  /** Places labels greedily, skipping any that don't fit. Orders pins by role, then by size. */
+  drawNames(markers) {
     this.taken = this.covered();
-    for (const { pin, r, rise } of painted) {
+    for (const { pin, r, rise } of markers) {
       this.taken.push({ x: pin.x - r, y: pin.y - rise, w: 2 * r, h: 2 * rise });
     }
 
     const priority = ({ pin, r }) => (pin.roles.length > 0 ? 100 : 0) + r;
-    for (const one of painted.toSorted((a, b) => priority(b) - priority(a))) {
-      const spots = this.namesOf(one.pin).flatMap((name) => spotsAround(one, cut(name, 24)));
+    for (const marker of markers.toSorted((a, b) => priority(b) - priority(a))) {
+      const spots = this.labelsFor(marker.pin).flatMap((name) =>
+        labelCandidates(marker, cut(name, 24)),
+      );
       const spot = spots.find((candidate) => this.isFree(candidate));
       if (!spot) continue;
 
@@ -232,7 +238,7 @@ export class WorldMap {
     }
   }
 
-  /** Whether a text with this start of its baseline is within the picture, and covers nothing. */
+  /** Checks that a label whose baseline starts at (x, y) is in bounds and overlaps nothing. */
   isFree({ x, y, width }) {
     const isInside = x > 0 && x + width < this.width && y > 10 && y < this.height;
     const isBeside = (box) => x > box.x + box.w || x + width < box.x;
@@ -253,24 +259,24 @@ export class WorldMap {
     event.preventDefault();
   }
 
-  /** Moves the focus to the nearest pin in a direction, if there is one. */
+  /** Focuses the nearest pin in `direction`, if any. */
   moveCursor(direction) {
-    const here = this.pins.find((pin) => pin.name === this.cursor);
-    const distances = this.pins.map((pin) => distanceToward(direction, here, pin));
-    const least = Math.min(...distances);
-    if (least === Infinity) return;
+    const current = this.pins.find((pin) => pin.name === this.cursor);
+    const distances = this.pins.map((pin) => distanceToward(direction, current, pin));
+    const minDistance = Math.min(...distances);
+    if (minDistance === Infinity) return;
 
     this.element(this.cursor).setAttribute("tabindex", -1);
-    this.cursor = this.pins[distances.indexOf(least)].name;
+    this.cursor = this.pins[distances.indexOf(minDistance)].name;
     this.element(this.cursor).setAttribute("tabindex", 0);
     this.element(this.cursor).focus();
   }
 }
 
-/** Where the name of a painted pin may start, the best first: right, left, above and below. */
-function spotsAround({ pin, r, rise }, text) {
-  const width = textWidth(text, NAME_SIZE);
-  // The rings of faults and notes lie between a pin and its name.
+/** Returns candidate label positions in order of preference: right, left, then above or below. */
+function labelCandidates({ pin, r, rise }, text) {
+  const width = textWidth(text, PIN_LABEL_SIZE);
+  // Leave room between the pin and its label for the fault ring and note ripple.
   const reach = r + 8;
   const gap = rise + 8;
 

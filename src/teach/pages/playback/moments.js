@@ -1,8 +1,8 @@
-// The events of a recording in words, in order of time.
+// Turns a recording into a chronological list of captioned events, called moments.
 
 import { seconds } from "../common/format.js";
 
-/** The names of stores in sentences. */
+/** Display names by store kind. */
 export const STORE_NAMES = {
   replica: "replica",
   upper: "upper cache",
@@ -10,7 +10,7 @@ export const STORE_NAMES = {
   local: "local cache",
 };
 
-/** Why a read is stale. Keys are the names of causes in tables. */
+/** Stale-read explanations, keyed by the cause names used in result tables. */
 const REASONS = {
   edge_cache: "its edge cache still holds the old version",
   upper_cache: "the value came from an upper cache that held the old version",
@@ -33,61 +33,61 @@ export function versionName(version, isAbsent = false) {
   return version === 0 ? "the initial value" : `version ${version}`;
 }
 
-/** `a`, `a and b`, `a, b and c`; long lists are shortened. */
-export function joined(names) {
+/** Formats the distinct names as `a, b and c`, or as a location count if there are over four. */
+export function joinLocations(names) {
   const unique = [...new Set(names)];
   if (unique.length > 4) return `${unique.length} locations`;
   if (unique.length < 2) return unique.join("");
   return `${unique.slice(0, -1).join(", ")} and ${unique.at(-1)}`;
 }
 
-/** Begins a sentence. A name that is not a city may be any word, such as `fans`. */
+/** Names a client at the start of a sentence. Quotes non-city locations, such as `fans`. */
 function clientName(replay, location) {
   const { city, name } = replay.recording.locations[location];
   return city ? `A client in ${city}` : `A client at “${name}”`;
 }
 
-/** Minutes with decimals are easily read as minutes and seconds. */
+/** Formats a duration, rounding minutes because "2.50 min" is easily misread as 2:50. */
 function roundedTime(time) {
   if (time < 120 || time >= 7200) return seconds(time);
   return `about ${Math.round(time / 60)} minutes`;
 }
 
-/** What a client receives, and why it is stale. */
-export function answerText(replay, read) {
+/** Describes a read's result and, if the read is stale or non-monotonic, what went wrong. */
+export function describeRead(replay, read) {
   const reader =
     replay.recording.locations[read.location].city ?? clientName(replay, read.location);
-  const answer = `${reader} reads ${versionName(read.version, read.is_absent)}`;
+  const result = `${reader} reads ${versionName(read.version, read.is_absent)}`;
   if (read.earlier) {
     const ago = seconds(read.ended - read.earlier.ended);
     const before = `${ago} earlier it read version ${read.earlier.version}`;
-    return `${answer}, but ${before}: the value goes back in time.`;
+    return `${result}, but ${before}: the value goes back in time.`;
   }
-  if (replay.isFixed(read)) return fixedReadText(replay, read, answer);
-  if (read.behind === 0) return `${answer}.`;
+  if (replay.isFixed(read)) return fixedReadText(replay, read, result);
+  if (read.behind === 0) return `${result}.`;
 
   const missed = roundedTime(read.begun - read.missed);
   const reason = reasonText(replay, read);
-  return `${answer}, although a newer one committed ${missed} before the read began: ${reason}.`;
+  return `${result}, although a newer one committed ${missed} before the read began: ${reason}.`;
 }
 
 /** Explains a fixed read. A fix may delay the commit instead of changing what the read returns. */
-function fixedReadText(replay, read, answer) {
+function fixedReadText(replay, read, result) {
   const pending = replay.operations.find(
     ({ kind, version, begun }) => kind !== "read" && version > read.version && begun < read.begun,
   );
-  if (!pending) return `The same read is now fresh: ${answer}, the latest one.`;
-  return `The same read is now correct: ${answer}, and version ${pending.version} isn't confirmed yet.`;
+  if (!pending) return `The same read is now fresh: ${result}, the latest one.`;
+  return `The same read is now correct: ${result}, and version ${pending.version} isn't confirmed yet.`;
 }
 
-/** Why a read is stale. A lost message explains more than the store that it did not reach. */
+/** Explains a stale read. Blames a lost message when possible, since that's the root cause. */
 function reasonText(replay, read) {
   const lost = replay.lostMessageBefore(read);
   if (!lost) return REASONS[read.cause];
 
-  const way = `from ${replay.city(lost.from)} to ${replay.city(lost.to)}`;
-  if (lost.kind === "purge") return `the purge ${way} was lost`;
-  return `the message with version ${lost.version} ${way} was lost`;
+  const route = `from ${replay.city(lost.from)} to ${replay.city(lost.to)}`;
+  if (lost.kind === "purge") return `the purge ${route} was lost`;
+  return `the message with version ${lost.version} ${route} was lost`;
 }
 
 function readLook(read) {
@@ -95,7 +95,7 @@ function readLook(read) {
   return read.earlier ? "anomaly" : "fresh";
 }
 
-/** The start of a write or a delete, and its commit. */
+/** Yields the start event for a write or delete, then the commit event if it committed. */
 function* writeMoments(replay, operation) {
   const { begun, committed, version, overwritten } = operation;
   const client = clientName(replay, operation.location);
@@ -122,17 +122,17 @@ function* operationMoments(replay) {
       const text = `A ${kind} in ${replay.city(location)} fails: ${failure.replaceAll("_", " ")}.`;
       yield { at: ended, text, operation, look: "failed" };
     } else if (kind === "read" && ended !== null) {
-      const text = answerText(replay, operation);
+      const text = describeRead(replay, operation);
       yield { at: ended, text, operation, look: readLook(operation) };
     }
   }
 }
 
-/** Messages that differ only in their receivers, in words. */
+/** Describes a batch of messages that differ only by recipient. */
 function messageText(replay, messages) {
   const { from, kind, version } = messages[0];
   const sender = replay.city(from);
-  const receivers = joined(messages.map((message) => replay.city(message.to)));
+  const receivers = joinLocations(messages.map((message) => replay.city(message.to)));
   const value = version === null ? "the value" : versionName(version);
 
   switch (kind) {
@@ -154,14 +154,14 @@ function messageText(replay, messages) {
   }
 }
 
-/** Messages that leave a location at the same time with the same content are one event. */
+/** Yields one event per batch of messages with the same sender, send time, content, and outcome. */
 function* messageMoments(replay) {
   const batches = new Map();
   for (const message of replay.messages) {
     const { start, from, kind, version, is_lost } = message;
-    const name = [start, from, kind, version, is_lost].join();
-    if (!batches.has(name)) batches.set(name, []);
-    batches.get(name).push(message);
+    const key = [start, from, kind, version, is_lost].join();
+    if (!batches.has(key)) batches.set(key, []);
+    batches.get(key).push(message);
   }
 
   for (const messages of batches.values()) {
@@ -178,17 +178,17 @@ function storeName(replay, group) {
   return city ? `${kind} in ${city}` : `${kind} “${name}”`;
 }
 
-/** When the entries of one store arrive, expire and are dropped. */
+/** Yields an event whenever one of a store's entries arrives, expires, or is dropped. */
 function* entryMoments(replay, group, entries) {
   const store = storeName(replay, group);
   const isReplica = group.kind === "replica";
   const verb = isReplica ? "receives" : "stores";
 
   for (const [index, { version, from, until, expires }] of entries.entries()) {
-    // A replica has its first version from the start, and receives nothing while it is down.
+    // Skip a replica's initial version. A replica also can't receive anything while it's down.
     if (!isReplica || (index > 0 && !replay.isDown(group, from))) {
-      const life = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
-      const text = `The ${store} ${verb} ${versionName(version)}${life}.`;
+      const ttl = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
+      const text = `The ${store} ${verb} ${versionName(version)}${ttl}.`;
       yield { at: from, text, look: "store", group, version };
     }
 
@@ -229,29 +229,32 @@ function takeoverMoments(replay) {
   });
 }
 
-/** How a version came to a location: the stores on its way, and late responses. */
-function wayOfOldVersion(moments, read) {
+/** Traces how the stale version reached the reader, through store updates and late responses. */
+function traceStaleVersion(moments, read) {
   const stores = moments.filter(({ version }) => version === read.version);
   const stored = stores.findLast(
     ({ group, at }) => group.location === read.location && at <= read.ended,
   );
   if (!stored || stored.at <= read.missed) return [stored];
 
-  // A store that takes the old version after the commit needs a reason.
+  // The old version was stored after the newer commit, so find the response that delivered it.
   const fills = ({ to, version, end }) =>
     to === read.location && version === read.version && end === stored.at;
-  const answer = moments.find(({ messages }) => messages?.some(fills));
-  if (!answer || answer.at <= read.missed) return [answer, stored];
+  const response = moments.find(({ messages }) => messages?.some(fills));
+  if (!response || response.at <= read.missed) return [response, stored];
 
-  const { from } = answer.messages[0];
+  const { from } = response.messages[0];
   const upper = stores.findLast(
-    ({ group, at }) => group.kind === "upper" && group.location === from && at <= answer.at,
+    ({ group, at }) => group.kind === "upper" && group.location === from && at <= response.at,
   );
-  return [upper, answer, stored];
+  return [upper, response, stored];
 }
 
-/** The old version is stored, a newer one commits, and something fails. Each may be undefined. */
-function causesOfStaleRead(replay, moments, read) {
+/**
+ * Returns the events behind a stale read: the old version's arrival, the missed commit, and any
+ * failures. Events that don't apply are undefined.
+ */
+function staleReadCauses(replay, moments, read) {
   const commit = moments.find(
     ({ operation, at }) => operation?.committed === at && at === read.missed,
   );
@@ -261,55 +264,65 @@ function causesOfStaleRead(replay, moments, read) {
 
   const faults = faultMoments(replay).filter(({ at }) => at >= replay.from && at <= read.ended);
   const takeover = takeoverMoments(replay).findLast(({ at }) => at <= read.ended);
-  return [...wayOfOldVersion(moments, read), commit, loss, ...faults.slice(-2), takeover];
+  return [...traceStaleVersion(moments, read), commit, loss, ...faults.slice(-2), takeover];
 }
 
-/** Each of the two updates gets the same version from the store, and writes. */
-function causesOfLostUpdate(moments, write) {
-  const answerTo = (read) =>
+/** Returns the events behind a lost update: both clients' reads, and the overwritten commit. */
+function lostUpdateCauses(moments, write) {
+  const responseTo = (read) =>
     moments.findLast(({ messages }) =>
       messages?.some(
         ({ kind, to, end }) => kind === "answer" && to === read?.location && end === read.ended,
       ),
     );
 
-  // As messages, the two responses can have the same text.
-  const readOf = ({ base, version }) => {
-    const moment = base && (answerTo(base) ?? endOf(moments, base));
+  // The two responses may have identical captions, so name the version that each one leads to.
+  const baseReadMoment = ({ base, version }) => {
+    const moment = base && (responseTo(base) ?? lastMomentFor(moments, base));
     if (!moment) return undefined;
     return {
       ...moment,
       text: `A client reads ${versionName(base.version)}, and makes version ${version} from it.`,
     };
   };
-  return [readOf(write.overwritten), readOf(write), endOf(moments, write.overwritten)];
+  return [
+    baseReadMoment(write.overwritten),
+    baseReadMoment(write),
+    lastMomentFor(moments, write.overwritten),
+  ];
 }
 
-/** The first store receives the newer version, and the earlier read returns it. */
-function causesOfGoingBack(moments, { earlier }) {
-  return [moments.find(({ version }) => version === earlier.version), endOf(moments, earlier)];
+/** Traces a non-monotonic read to the newer version's first arrival and the read that saw it. */
+function nonMonotonicReadCauses(moments, { earlier }) {
+  return [
+    moments.find(({ version }) => version === earlier.version),
+    lastMomentFor(moments, earlier),
+  ];
 }
 
-function endOf(moments, operation) {
+function lastMomentFor(moments, operation) {
   return moments.findLast((moment) => moment.operation === operation);
 }
 
-/** The few events that explain the featured operation, in order of time. */
+/** Returns the key events that explain the featured operation, in chronological order. */
 export function keyMoments(replay) {
   const { featured } = replay;
   if (!featured) return [];
 
   const moments = allMoments(replay);
-  const found = [];
-  if (featured.behind > 0) found.push(...causesOfStaleRead(replay, moments, featured));
-  if (featured.earlier) found.push(...causesOfGoingBack(moments, featured));
-  if (featured.overwritten) found.push(...causesOfLostUpdate(moments, featured));
-  found.push(endOf(moments, featured));
+  const events = [];
+  if (featured.behind > 0) events.push(...staleReadCauses(replay, moments, featured));
+  if (featured.earlier) events.push(...nonMonotonicReadCauses(moments, featured));
+  if (featured.overwritten) events.push(...lostUpdateCauses(moments, featured));
+  events.push(lastMomentFor(moments, featured));
 
-  return found.filter(Boolean).sort((a, b) => a.at - b.at);
+  return events.filter(Boolean).sort((a, b) => a.at - b.at);
 }
 
-/** All events: `at`, `text`, `look`, and their `operation` or `messages` if they have any. */
+/**
+ * Returns all events in chronological order. Each has `at`, `text`, and `look`, plus `operation` or
+ * `messages` where applicable.
+ */
 function allMoments(replay) {
   const all = [
     ...operationMoments(replay),
@@ -321,7 +334,7 @@ function allMoments(replay) {
   return all.sort((a, b) => a.at - b.at);
 }
 
-/** The events within the time of the recording. */
-export function momentsOf(replay) {
+/** Returns the events that fall inside the recording window. */
+export function recordedMoments(replay) {
   return allMoments(replay).filter(({ at }) => at >= replay.from && at < replay.until);
 }

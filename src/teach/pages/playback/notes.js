@@ -1,12 +1,12 @@
-// Notes near the pins where clients read and write, such as "reads old v3".
+// Shows client reads and writes as short-lived notes on the map, such as "reads old v3".
 
 import { s, textWidth } from "../common/dom.js";
 import { NARROW_WIDTH, clamp, translation } from "./drawing.js";
 import { countAt } from "./replay.js";
 
-/** The size of a usual note, with a margin. */
+/** Typical note size, including margin. */
 const NOTE_SIZE = { w: 100, h: 24 };
-/** How long a note stays, in seconds of playback. */
+/** Note lifetimes by event type, in playback seconds. */
 const NOTE_SECONDS = { stale: 3.2, anomaly: 3.2, overwrite: 3.2, write: 2, fresh: 1, failed: 2 };
 
 function noteText({ operation, look }) {
@@ -22,8 +22,8 @@ function noteText({ operation, look }) {
   return texts[look];
 }
 
-/** The area of other boxes that a box covers. */
-function coveredArea(box, others) {
+/** Sums the overlap area between `box` and each box in `others`. */
+function overlapArea(box, others) {
   let area = 0;
   for (const other of others) {
     const width = Math.min(box.x + box.w, other.x + other.w) - Math.max(box.x, other.x);
@@ -33,11 +33,11 @@ function coveredArea(box, others) {
   return area;
 }
 
-function centerOf(box) {
+function boxCenter(box) {
   return { x: box.x + box.w / 2, y: box.y + box.h / 2 };
 }
 
-/** The boxes on the map in which the notes of a pin may stand. */
+/** Returns candidate boxes for a pin's notes, clamped to the map. */
 function noteBoxes(map, pin) {
   const { w, h } = NOTE_SIZE;
   const rise = map.radius + 18;
@@ -55,21 +55,21 @@ function noteBoxes(map, pin) {
 }
 
 /**
- * A box near a pin. It should not cover names, stores or the clock. Other notes matter less,
- * because they are seldom shown at the same time.
+ * Picks a note box close to `pin` that avoids labels, stores, and the clock. Overlapping another
+ * note carries a smaller penalty because two notes are rarely visible at once.
  */
 function bestNoteBox(map, pin, otherNotes) {
   let best = null;
   for (const box of noteBoxes(map, pin)) {
-    const center = centerOf(box);
+    const center = boxCenter(box);
     const distance = Math.hypot(center.x - pin.x, center.y - pin.y);
-    const cost = 10 * coveredArea(box, map.taken) + coveredArea(box, otherNotes) / 5 + distance;
+    const cost = 10 * overlapArea(box, map.taken) + overlapArea(box, otherNotes) / 5 + distance;
     if (!best || cost < best.cost) best = { box, cost };
   }
   return best.box;
 }
 
-/** The center of the notes of each pin. The pins with most stale reads choose first. */
+/** Assigns each pin a note position greedily, starting with the pin with the most stale reads. */
 function noteCenters(map, replay) {
   const staleReads = (pin) => countAt(replay.stale, pin.index);
 
@@ -78,13 +78,13 @@ function noteCenters(map, replay) {
   for (const pin of map.pins.toSorted((a, b) => staleReads(b) - staleReads(a))) {
     const box = bestNoteBox(map, pin, reserved);
     if (staleReads(pin) > 0) reserved.push(box);
-    centers.set(pin, centerOf(box));
+    centers.set(pin, boxCenter(box));
   }
   return centers;
 }
 
 export class Notes {
-  /** `isStill` leaves out ripples. Calls `choose(read)` on a click on the note of a stale read. */
+  /** Creates the view. `isStill` disables ripples. Clicking a stale read calls `choose(read)`. */
   constructor(map, replay, moments, { isStill, choose }) {
     this.map = map;
     this.replay = replay;
@@ -94,14 +94,14 @@ export class Notes {
     this.reset();
   }
 
-  /** Forgets all elements and positions, after the map was drawn again. */
+  /** Drops the cached elements and positions. Call this after the map redraws. */
   reset() {
-    /** By location. */
+    /** Visible notes, keyed by location. */
     this.notes = new Map();
     this.centers = null;
   }
 
-  /** Shows the latest operations after `played` seconds of playback. */
+  /** Adds, fades, and removes notes to match playback time `played`, in seconds. */
   show(played) {
     const latest = this.latest(played);
     for (const [location, note] of this.notes) {
@@ -116,7 +116,7 @@ export class Notes {
     }
   }
 
-  /** The `moment` that each location shows, and its `age`. */
+  /** Maps each location to the `moment` it should display and that moment's `age`. */
   latest(played) {
     const latest = new Map();
     for (const moment of this.moments) {
@@ -124,10 +124,10 @@ export class Notes {
       if (age < 0) break;
       if (age > NOTE_SECONDS[moment.look]) continue;
 
-      // A narrow map has room only for writes, and for what goes wrong.
+      // Omit fresh reads on narrow maps to leave room for writes and problems.
       if (moment.look === "fresh" && this.map.width < NARROW_WIDTH) continue;
 
-      // A fresh read replaces the note of a bad one only when that could be read.
+      // Give the user time to see a problem note before a fresh read replaces it.
       const { location } = moment.operation;
       const other = latest.get(location);
       const isBad = ["stale", "anomaly", "overwrite"].includes(other?.moment.look);
@@ -140,7 +140,7 @@ export class Notes {
 
   draw(moment) {
     const { operation, look } = moment;
-    const pin = this.map.pinOf(operation.location);
+    const pin = this.map.pinAt(operation.location);
     const text = noteText(moment);
     const width = textWidth(text, 12, true) + 16;
 
@@ -149,8 +149,13 @@ export class Notes {
     const x = clamp(center.x, width / 2 + 3, this.map.width - width / 2 - 3);
 
     const frame = s("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 });
-    const words = s("text", { y: 4.2 }, text);
-    const label = s("g", { class: "label", transform: translation(x, center.y) }, frame, words);
+    const textElement = s("text", { y: 4.2 }, text);
+    const label = s(
+      "g",
+      { class: "label", transform: translation(x, center.y) },
+      frame,
+      textElement,
+    );
     if (look === "stale") label.addEventListener("click", () => this.choose(operation));
 
     const ripple = s("circle", { class: "ripple", cx: pin.x, cy: pin.y, r: 0 });
@@ -159,24 +164,24 @@ export class Notes {
     return { root, ripple, moment, reach: pin.reach };
   }
 
-  /** The line from the edge of a pin to its note; null if the note lies on the pin. */
+  /** Creates a leader line from the pin's edge to (x, y). Returns null if that's inside the pin. */
   stem(pin, x, y) {
-    const hiddenShare = (this.map.radius + 3) / Math.hypot(x - pin.x, y - pin.y);
-    if (hiddenShare >= 1) return null;
+    const hiddenFraction = (this.map.radius + 3) / Math.hypot(x - pin.x, y - pin.y);
+    if (hiddenFraction >= 1) return null;
 
-    const fromX = pin.x + (x - pin.x) * hiddenShare;
-    const fromY = pin.y + (y - pin.y) * hiddenShare;
+    const fromX = pin.x + (x - pin.x) * hiddenFraction;
+    const fromY = pin.y + (y - pin.y) * hiddenFraction;
     return s("path", { class: "stem", d: `M${fromX} ${fromY}L${x} ${y}` });
   }
 
-  /** Shows a note after a share of its life: first its ripple grows, and at last it fades. */
-  fade({ root, ripple, reach, moment }, share) {
-    root.style.opacity = String(Math.min((1 - share) * 4, 1));
+  /** Expands a note's ripple, then fades the note out, as `progress` goes from 0 to 1. */
+  fade({ root, ripple, reach, moment }, progress) {
+    root.style.opacity = String(Math.min((1 - progress) * 4, 1));
     if (this.isStill || moment.look === "fresh") return;
 
-    const grown = Math.min(share * 2.5, 1);
-    const eased = 1 - (1 - grown) ** 2;
+    const rippleProgress = Math.min(progress * 2.5, 1);
+    const eased = 1 - (1 - rippleProgress) ** 2;
     ripple.setAttribute("r", (reach + 4 + 34 * eased).toFixed(1));
-    ripple.style.opacity = String(1 - grown);
+    ripple.style.opacity = String(1 - rippleProgress);
   }
 }

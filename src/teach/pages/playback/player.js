@@ -1,16 +1,16 @@
-// Plays a recording from its present time to its end.
+// Drives the playback loop and the play/pause button.
 
-import { avoidsMotion } from "./drawing.js";
+import { prefersReducedMotion } from "./drawing.js";
 
 export class Player {
   /**
-   * `playback` has the present `time`, `show(time)`, `atEnd()`, and `nextTime()` for the
-   * time of the next event.
+   * Creates a paused player. `playback` must provide the current `time`, `show(time)`, `atEnd()`,
+   * and `nextTime()`, which returns the next event's time.
    */
   constructor(playback, button) {
     this.playback = playback;
     this.button = button;
-    /** Stops the playback; null while paused. */
+    /** Cancels the running loop. Null while paused. */
     this.stop = null;
   }
 
@@ -25,11 +25,11 @@ export class Player {
     }
 
     if (this.playback.atEnd()) this.playback.show(0);
-    this.stop = avoidsMotion() ? this.playBySteps() : this.playSmoothly();
+    this.stop = prefersReducedMotion() ? this.playBySteps() : this.playSmoothly();
     this.label(true);
   }
 
-  /** Jumps from one event to the next. Returns the function that stops it. */
+  /** Advances one event per second, for reduced motion. Returns a cancel function. */
   playBySteps() {
     const timer = setInterval(() => {
       this.playback.show(this.playback.nextTime());
@@ -38,7 +38,7 @@ export class Player {
     return () => clearInterval(timer);
   }
 
-  /** Moves with each frame of the screen. Returns the function that stops it. */
+  /** Advances on every animation frame. Returns a cancel function. */
   playSmoothly() {
     const { playback } = this;
     let last = null;

@@ -1,12 +1,12 @@
-// The present moment in words: on the map, below it, and for screen readers.
+// Renders the playback's text: the clock, caption, event lists, and screen reader announcements.
 
 import { h } from "../common/dom.js";
-import { joined, keyMoments, versionName } from "./moments.js";
+import { joinLocations, keyMoments, versionName } from "./moments.js";
 import { NANOSECOND, countWhile } from "./replay.js";
 
-/** Events in the list. */
-const LISTED_MOMENTS = 12;
-/** The most important events. They replace others in the caption. */
+/** Maximum length of the "Latest events" list. */
+const MAX_LISTED_MOMENTS = 12;
+/** Caption priority by event type (default 1). A higher priority preempts a lower one. */
 const IMPORTANCE = {
   stale: 3,
   anomaly: 3,
@@ -17,10 +17,7 @@ const IMPORTANCE = {
   fault: 2,
   failed: 2,
 };
-/**
- * How long the caption keeps an event during playback, in seconds, unless a more important one
- * follows.
- */
+/** Minimum time a caption stays up, in playback seconds, unless a higher priority preempts it. */
 const CAPTION_SECONDS = 1.2;
 const IMPORTANT_CAPTION_SECONDS = 2.2;
 
@@ -28,26 +25,26 @@ function importance(moment) {
   return IMPORTANCE[moment.look] ?? 1;
 }
 
-function replacesCaption(moment, shown) {
-  if (importance(moment) > importance(shown)) return true;
+function replacesCaption(moment, current) {
+  if (importance(moment) > importance(current)) return true;
 
-  const stays = importance(shown) > 1 ? IMPORTANT_CAPTION_SECONDS : CAPTION_SECONDS;
-  return moment.played - shown.played >= stays;
+  const minSeconds = importance(current) > 1 ? IMPORTANT_CAPTION_SECONDS : CAPTION_SECONDS;
+  return moment.played - current.played >= minSeconds;
 }
 
-/** The events that the caption shows during playback: each stays long enough to be read. */
+/** Throttles events so that each caption stays up long enough to read during playback. */
 function readableMoments(moments) {
-  const shown = [];
+  const captions = [];
   for (const moment of moments) {
-    if (shown.length === 0 || replacesCaption(moment, shown.at(-1))) shown.push(moment);
+    if (captions.length === 0 || replacesCaption(moment, captions.at(-1))) captions.push(moment);
   }
-  return shown;
+  return captions;
 }
 
 export class Present {
   /**
-   * Calls `choose(read)` for the explanation of a stale read, and `seek(time)` on a click on an
-   * event.
+   * Builds the text elements. The "Why?" button on a stale read calls `choose(read)`, and clicking
+   * an event's timestamp calls `seek(time)`.
    */
   constructor(replay, moments, { choose, seek, narration }) {
     this.narration = narration;
@@ -68,11 +65,12 @@ export class Present {
     this.list = h("ol", { class: "moments", "aria-label": "Latest events" });
     this.log = h("details", {}, h("summary", {}, "Latest events"), this.list);
 
-    const key = keyMoments(replay).map((moment) => this.item(moment));
+    const keyItems = keyMoments(replay).map((moment) => this.item(moment));
     this.story =
-      key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
+      keyItems.length > 1 &&
+      h("ol", { class: "moments story", "aria-label": "Key events" }, keyItems);
     if (narration) {
-      // The generated key events remain for readers who want the version numbers.
+      // Move the generated key events into the log, for users who want the version numbers.
       if (this.story) this.list.before(this.story);
       this.story = h(
         "ol",
@@ -82,21 +80,21 @@ export class Present {
     }
 
     this.spoken = h("p", { class: "unseen", role: "status" });
-    /** What the pointer is on; replaces the caption. */
+    /** Description of the hovered or focused pin. Overrides the caption unless null. */
     this.pointed = null;
     this.pace();
   }
 
-  /** Adapts the captions to the speed. */
+  /** Recomputes which events get a caption. Call this after the playback speed changes. */
   pace() {
     this.captions = readableMoments(this.moments);
   }
 
   /**
-   * The event that the caption describes: during playback one that can be read, otherwise the
-   * present one.
+   * Picks the event to caption. Uses the throttled list while playing. While paused, uses the
+   * latest of the first `count` events, breaking ties in favor of important ones.
    */
-  captionOf(count, played, isPlaying) {
+  captionMoment(count, played, isPlaying) {
     const { captions, moments } = this;
     if (isPlaying) return captions[countWhile(captions, (moment) => moment.played <= played) - 1];
 
@@ -109,7 +107,7 @@ export class Present {
   show(t, played, isPlaying) {
     const count = countWhile(this.moments, ({ at }) => at <= t);
     this.showClock(t);
-    this.showCaption(this.captionOf(count, played, isPlaying), t);
+    this.showCaption(this.captionMoment(count, played, isPlaying), t);
     this.showList(count);
   }
 
@@ -126,7 +124,7 @@ export class Present {
     this.moment = moment;
 
     const shown = this.pointed === null ? moment : { text: this.pointed };
-    // Narrated times are rounded to milliseconds.
+    // Allow 1 ms of slack because narration timestamps are rounded to milliseconds.
     const narrated = this.narration ? this.narration.findLast(({ at }) => at <= t + 0.001) : moment;
     this.text.textContent = this.pointed ?? narrated?.text ?? "";
     this.caption.className = `caption ${shown?.look ?? ""}`;
@@ -134,18 +132,18 @@ export class Present {
     this.why.hidden = shown?.look !== "stale";
   }
 
-  /** Lists the latest of the `count` events that have happened. */
+  /** Refreshes the "Latest events" list, given that `count` events have occurred so far. */
   showList(count) {
     if (count === this.count) return;
     this.count = count;
 
-    const latest = this.moments.slice(Math.max(count - LISTED_MOMENTS, 0), count);
+    const latest = this.moments.slice(Math.max(count - MAX_LISTED_MOMENTS, 0), count);
     this.list.replaceChildren(...latest.map((moment) => this.item(moment)));
   }
 
   item({ at, text, look }) {
     const onclick = () => this.seek(at);
-    // A cause can be older than the recording.
+    // A key event can predate the recording window, where the player can't seek.
     const disabled = at < this.replay.from;
     const time = h(
       "button",
@@ -156,8 +154,8 @@ export class Present {
   }
 
   /**
-   * Reports the present moment to screen readers; not during playback, which would never let them
-   * finish.
+   * Announces the state at time `t` to screen readers. Don't call this while playing, or each
+   * announcement will cut off the previous one.
    */
   announce(t) {
     const now = this.moments
@@ -167,7 +165,7 @@ export class Present {
     const outdated = this.replay.groups.filter(
       (group) => this.replay.held(group, t).look === "outdated",
     );
-    const cities = joined(outdated.map((group) => this.replay.city(group.location)));
+    const cities = joinLocations(outdated.map((group) => this.replay.city(group.location)));
     const state = outdated.length === 0 ? "All stores are up to date." : `Outdated: ${cities}.`;
 
     this.spoken.textContent = `${t.toFixed(3)} seconds. ${now.join(" ")} ${state}`;

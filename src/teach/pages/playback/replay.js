@@ -1,22 +1,22 @@
-// A recording, as questions about an instant: which version is the newest, what does a store hold,
-// which messages are under way. Everything follows from the time, so playback can go back. Times
-// are in seconds since the trial's start.
+// Point-in-time queries over a recording: the latest version, each store's contents, and the
+// messages in flight. Every query is a pure function of time, so playback can seek backward. Times
+// are in seconds from the start of the trial.
 
-/** The resolution of recorded times. */
+/** Timestamp resolution, in seconds. */
 export const NANOSECOND = 1e-9;
 
-function secondsOf(nanos) {
+function nanosToSeconds(nanos) {
   return nanos === null ? null : nanos / 1e9;
 }
 
-/** The number of operations at a location. */
+/** Counts the operations issued at `location`. */
 export function countAt(operations, location) {
   return operations.filter((operation) => operation.location === location).length;
 }
 
 /**
- * The number of items at the start for which `isBefore` is true; it must be false for all later
- * ones.
+ * Counts the leading items that satisfy `isBefore`, using binary search. `items` must be
+ * partitioned so that all matching items come first.
  */
 export function countWhile(items, isBefore) {
   let low = 0;
@@ -32,41 +32,41 @@ export function countWhile(items, isBefore) {
 function timedOperation(operation) {
   return {
     ...operation,
-    begun: secondsOf(operation.begun_ns),
-    ended: secondsOf(operation.ended_ns),
-    committed: secondsOf(operation.committed_ns),
-    missed: secondsOf(operation.missed_ns),
+    begun: nanosToSeconds(operation.begun_ns),
+    ended: nanosToSeconds(operation.ended_ns),
+    committed: nanosToSeconds(operation.committed_ns),
+    missed: nanosToSeconds(operation.missed_ns),
   };
 }
 
 function timedEntry(entry) {
   return {
     version: entry.version,
-    from: secondsOf(entry.from_ns),
-    until: secondsOf(entry.until_ns),
-    expires: secondsOf(entry.expires_ns) ?? Infinity,
+    from: nanosToSeconds(entry.from_ns),
+    until: nanosToSeconds(entry.until_ns),
+    expires: nanosToSeconds(entry.expires_ns) ?? Infinity,
   };
 }
 
 export class Replay {
   constructor(recording) {
     this.recording = recording;
-    this.from = secondsOf(recording.from_ns);
-    this.until = secondsOf(recording.until_ns);
+    this.from = nanosToSeconds(recording.from_ns);
+    this.until = nanosToSeconds(recording.until_ns);
     this.commits = recording.commits.map(([version, since]) => ({
       version,
-      since: secondsOf(since),
+      since: nanosToSeconds(since),
     }));
     this.faults = recording.faults.map((fault) => this.timedFault(fault));
     this.takeovers = (recording.takeovers ?? []).map(({ at_ns, location }) => ({
-      at: secondsOf(at_ns),
+      at: nanosToSeconds(at_ns),
       location,
     }));
 
     this.operations = recording.operations.map(timedOperation);
-    /** The reads that have returned a version. */
+    /** Reads that returned a version. */
     this.reads = this.operations.filter(({ kind, version }) => kind === "read" && version !== null);
-    /** The writes that have committed. */
+    /** Committed writes. */
     this.writes = this.operations.filter(({ committed }) => committed !== null);
     this.stale = this.operations.filter(({ behind, ended }) => behind > 0 && ended !== null);
     this.stale.sort((a, b) => a.ended - b.ended);
@@ -81,16 +81,21 @@ export class Replay {
     this.identifyLostWrites();
   }
 
-  /** A fault with its times in seconds, and with cities in its label. */
+  /** Converts a fault's times to seconds and replaces location names in its label with cities. */
   timedFault(fault) {
     let { label } = fault;
     for (const location of fault.locations) {
       label = label.replace(this.recording.locations[location].name, this.city(location));
     }
-    return { ...fault, label, from: secondsOf(fault.from_ns), until: secondsOf(fault.until_ns) };
+    return {
+      ...fault,
+      label,
+      from: nanosToSeconds(fault.from_ns),
+      until: nanosToSeconds(fault.until_ns),
+    };
   }
 
-  /** The operation that the picture is about; null if nothing went wrong. */
+  /** Picks the operation that the playback explains, or null if there's nothing to explain. */
   featuredOperation() {
     const selected = this.operations[this.recording.featured];
     if (selected?.behind > 0 || selected?.earlier) return selected;
@@ -101,13 +106,13 @@ export class Replay {
     return this.writes.find((write) => write.overwritten) ?? null;
   }
 
-  /** Checks whether this is the featured operation, and a lesson's fix has made it succeed. */
+  /** Checks whether `operation` is featured but shows no anomaly, meaning a lesson's fix worked. */
   isFixed(operation) {
     if (operation !== this.featured) return false;
     return operation.behind === 0 && !operation.earlier && !operation.overwritten;
   }
 
-  /** Gives a fresh read the `earlier` one at the same location that returned a newer version. */
+  /** Sets each fresh read's `earlier` to a prior read at its location that saw a newer version. */
   markNonMonotonicReads() {
     for (const read of this.reads) {
       if (read.behind !== 0) continue;
@@ -119,8 +124,9 @@ export class Replay {
   }
 
   /**
-   * Gives the write of an update its read, `base`, and the `overwritten` write that this read has
-   * not seen. An update is a write that begins where and when a read ends.
+   * Detects lost updates. A write that starts exactly when and where a read ends counts as a
+   * read-modify-write. Sets its `base` to that read, and `overwritten` to the last intervening
+   * write, if any.
    */
   markLostUpdates() {
     for (const read of this.reads) {
@@ -139,8 +145,8 @@ export class Replay {
   }
 
   /**
-   * A fault can drop a message before the recording knows its content. If it belongs to a write
-   * and goes to a replica that lacks this write, it carried the new version.
+   * Infers the payload of messages that a fault dropped before it was recorded. A message
+   * carried the new version if it's part of a write and targets a replica that lacks that write.
    */
   identifyLostWrites() {
     for (const message of this.messages) {
@@ -158,9 +164,7 @@ export class Replay {
     }
   }
 
-  /**
-   * The lost purge or write that would have made a stale read fresh; undefined if there is none.
-   */
+  /** Finds the lost purge or write message that would have prevented a stale read, if any. */
   lostMessageBefore(read) {
     const lost = this.messages.filter(
       ({ is_lost, version, start }) => is_lost && version > read.version && start <= read.ended,
@@ -168,76 +172,79 @@ export class Replay {
 
     if (read.cause === "edge_cache") {
       const cache = this.group("edge", read.location);
-      // A purge cannot remove an entry that is stored after it.
-      const stored = cache && read.begun - this.held(cache, read.begun).age;
+      // Ignore purges sent before the entry was cached, since they couldn't have removed it.
+      const storedAt = cache && read.begun - this.held(cache, read.begun).age;
       return lost.find(
-        ({ kind, to, start }) => kind === "purge" && to === read.location && stored <= start,
+        ({ kind, to, start }) => kind === "purge" && to === read.location && storedAt <= start,
       );
     }
 
     if (read.cause === "replica_behind") {
-      const answers = this.messages.filter(
+      const responses = this.messages.filter(
         ({ kind, request }) => kind === "answer" && request === read.request,
       );
-      const sources = answers.length > 0 ? answers.map(({ from }) => from) : [read.location];
+      const sources = responses.length > 0 ? responses.map(({ from }) => from) : [read.location];
       return lost.find(({ kind, to }) => kind === "write" && sources.includes(to));
     }
     return undefined;
   }
 
-  /** The stores of one kind at a location; undefined if it has none. */
+  /** Finds the group of `kind` stores at `location`, if any. */
   group(kind, location) {
     return this.groups.find((group) => group.kind === kind && group.location === location);
   }
 
   /**
-   * The recording ends all entries and faults. Its last instant shows them as they were just
-   * before.
+   * Clamps `t` to just before the recording ends. All entries and faults are cut off at the end, so
+   * the final frame would otherwise show none.
    */
   inside(t) {
     return Math.min(t, this.until - NANOSECOND);
   }
 
-  /** Lost messages end where they would have been after half of a typical flight. */
+  /**
+   * Adds `start` and `end` times to messages and sorts by `start`. A lost message never arrives, so
+   * it lasts for the median flight time.
+   */
   timedMessages(messages) {
     const flights = messages.filter((message) => message.arrives_ns !== null);
     const durations = flights
       .map((message) => (message.arrives_ns - message.sent_ns) / 1e9)
       .sort((a, b) => a - b);
-    const typical = durations[durations.length >> 1] ?? 0.1;
+    const medianDuration = durations[durations.length >> 1] ?? 0.1;
 
     const timed = messages.map((message) => {
-      const sent = secondsOf(message.sent_ns);
-      const arrival = message.is_lost ? sent + typical : this.until + typical;
-      const end = secondsOf(message.arrives_ns) ?? arrival;
+      const sent = nanosToSeconds(message.sent_ns);
+      const arrival = message.is_lost ? sent + medianDuration : this.until + medianDuration;
+      const end = nanosToSeconds(message.arrives_ns) ?? arrival;
       return { ...message, start: this.departure(message.from, sent, end), end };
     });
     return timed.sort((a, b) => a.start - b.start);
   }
 
-  /** A message that outlasts an outage of its sender has waited there, and leaves only after it. */
+  /** Returns the departure time. A message that spans a sender outage was queued until recovery. */
   departure(sender, sent, end) {
-    const isOutlasted = ({ is_outage, locations, from, until }) =>
+    const spansOutage = ({ is_outage, locations, from, until }) =>
       is_outage && locations.includes(sender) && sent <= from && until <= end;
-    return this.faults.findLast(isOutlasted)?.until ?? sent;
+    return this.faults.findLast(spansOutage)?.until ?? sent;
   }
 
-  /** The stores of one type at one location are shown as one. */
+  /** Groups stores by kind and location. The map draws one icon per group. */
   groupStores(stores) {
     const groups = new Map();
     for (const { kind, location, outages, held } of stores) {
-      const name = `${kind} ${location}`;
-      if (!groups.has(name)) groups.set(name, { kind, location, members: [] });
+      const key = `${kind} ${location}`;
+      if (!groups.has(key)) groups.set(key, { kind, location, members: [] });
 
-      groups.get(name).members.push({
-        outages: outages.map((ends) => ends.map(secondsOf)),
+      groups.get(key).members.push({
+        outages: outages.map((interval) => interval.map(nanosToSeconds)),
         held: held.map(timedEntry),
       });
     }
     return [...groups.values()];
   }
 
-  /** The locations that hold the key, or from which clients use it, as the map expects them. */
+  /** Builds a map pin for each location that has a store, an operation, a message, or a role. */
   usedPins(locations) {
     const used = new Set([
       ...this.groups.map((group) => group.location),
@@ -261,43 +268,42 @@ export class Replay {
     return pins;
   }
 
-  /** The city of a location, or its name. */
+  /** Returns the location's city, falling back to its name. */
   city(location) {
     const { city, name } = this.recording.locations[location];
     return city ?? name;
   }
 
-  /** The newest version that had committed, and since when; version 0 before the first commit. */
+  /** Returns the latest commit as of `t`, or version 0 if nothing has committed yet. */
   newest(t) {
     const count = countWhile(this.commits, (commit) => commit.since <= t);
     return count === 0 ? { version: 0, since: -Infinity } : this.commits[count - 1];
   }
 
-  /** When this version or a newer one committed; infinite if none did. */
+  /** Returns when `version` or a newer one first committed, or Infinity if none did. */
   committedSince(version) {
     return version === 0 ? -Infinity : this.outdatedSince(version - 1);
   }
 
-  /** A version is `pending` until it commits, then `current`, and at last `outdated`. */
-  lookOf(version, t) {
+  /** Classifies `version` at time `t` as `pending` (uncommitted), `current`, or `outdated`. */
+  versionState(version, t) {
     const newest = this.newest(t).version;
     if (version > newest) return "pending";
     return version < newest ? "outdated" : "current";
   }
 
-  /** When a newer version than this one committed; infinite if none did. */
+  /** Returns when a newer commit superseded `version`, or Infinity if none did. */
   outdatedSince(version) {
     return this.commits.find((commit) => commit.version > version)?.since ?? Infinity;
   }
 
-  /** The faults that are active. */
   activeFaults(t) {
     return this.faults.filter((fault) => fault.from <= t && this.inside(t) < fault.until);
   }
 
   /**
-   * What a group of stores holds: the oldest version that one of them would serve. `look` is
-   * `pending`, `current`, `outdated`, `expired`, `empty` or `down`.
+   * Returns a store group's state at `time`, based on the oldest version any member would serve.
+   * The `look` field is `pending`, `current`, `outdated`, `expired`, `empty`, or `down`.
    */
   held(group, time) {
     const t = this.inside(time);
@@ -313,20 +319,20 @@ export class Replay {
     entries.sort((a, b) => a.version - b.version);
     const { version, expires, from } = entries.find((entry) => t < entry.expires) ?? entries[0];
 
-    const look = expires <= t ? "expired" : this.lookOf(version, t);
+    const look = expires <= t ? "expired" : this.versionState(version, t);
 
-    // The share of its time to live that the entry has left.
+    // Remaining fraction of the entry's TTL.
     const left = expires === Infinity ? null : Math.max((expires - t) / (expires - from), 0);
     return { look, version, left, age: t - from, expiresIn: expires - t, copies: entries.length };
   }
 
-  /** Whether all stores of a group are down, or their whole location. */
+  /** Checks whether every store in `group` is down at `t`, counting location-wide outages. */
   isDown(group, t) {
     const isNow = ([from, until]) => from <= t && t < until;
     return group.members.every((member) => this.downtimes(group, member).some(isNow));
   }
 
-  /** The periods in which one store of a group is down, alone or with its location. */
+  /** Returns a store's `[from, until]` outage intervals, including location-wide outages. */
   downtimes(group, member) {
     const faults = this.faults.filter(
       ({ is_outage, locations }) => is_outage && locations.includes(group.location),
@@ -334,8 +340,8 @@ export class Replay {
     return [...member.outages, ...faults.map(({ from, until }) => [from, until])];
   }
 
-  /** The messages that have left and not arrived. */
-  underWay(t) {
+  /** Returns the messages in flight at time `t`. */
+  inFlight(t) {
     const count = countWhile(this.messages, (message) => message.start <= t);
     return this.messages.slice(0, count).filter((message) => t < message.end);
   }

@@ -1,53 +1,53 @@
-// The whole recording at a glance: a row for each replica and cache, colored by whether its
-// version was the newest.
+// Draws the whole recording as a timeline strip. Replicas and caches get one row per store group,
+// colored to show when they were current or outdated.
 
 import { fill, s } from "../common/dom.js";
 import { trimmed } from "../common/format.js";
 import {
   NARROW_WIDTH,
   clamp,
-  fitted,
+  truncateToWidth,
   legendItem,
   onWidth,
   tickText,
   translation,
 } from "./drawing.js";
 import { STORE_SHAPES } from "./live_map.js";
-import { STORE_NAMES, answerText } from "./moments.js";
+import { STORE_NAMES, describeRead } from "./moments.js";
 import { countAt } from "./replay.js";
 
 const ROW_HEIGHT = 31;
 const BAR_HEIGHT = 13;
-/** The middle of the marks in a row. They stand below the bars, so that they cover no version. */
+/** Offset from the row top to the marker centers, low enough to clear the version bars. */
 const MARK_OFFSET = 21;
 const AXIS_HEIGHT = 20;
-const MOST_ROWS = 14;
-/** Replicas keep this many rows, however many caches there are. */
-const LEAST_REPLICA_ROWS = 3;
-/** With more commits, none gets a line. */
-const MOST_COMMIT_LINES = 12;
+const MAX_ROWS = 14;
+/** Rows reserved for replicas so that caches can't crowd them out. */
+const MIN_REPLICA_ROWS = 3;
+/** Above this many commits, the strip omits commit lines entirely. */
+const MAX_COMMIT_LINES = 12;
 
-/** With more stale reads, their marks are lines. */
-const MOST_LARGE_MARKS = 80;
+/** Above this many stale reads, their markers shrink to thin ticks. */
+const MAX_LARGE_MARKS = 80;
 
-/** A round number that divides a length into about `parts` parts. */
+/** Picks a round tick interval (1, 2, or 5 × 10^n) that splits `length` into at most `parts`. */
 function roundInterval(length, parts) {
   const exact = length / parts;
   const power = 10 ** Math.floor(Math.log10(exact));
   return [1, 2, 5, 10].map((factor) => factor * power).find((interval) => interval >= exact);
 }
 
-/** The index of the row that shows the operations of each location: its cache, if it has one. */
+/** Maps each location to the row index for its operations, preferring a cache over a replica. */
 function operationRows(rows) {
-  const rowOf = new Map();
+  const rowByLocation = new Map();
   for (const [index, { kind, location }] of rows.entries()) {
     if (kind === "upper") continue;
-    if (kind !== "replica" || !rowOf.has(location)) rowOf.set(location, index);
+    if (kind !== "replica" || !rowByLocation.has(location)) rowByLocation.set(location, index);
   }
-  return rowOf;
+  return rowByLocation;
 }
 
-/** The sign of an operation, around the origin. */
+/** Creates an operation's marker, centered on the origin. */
 function operationMark(replay, { kind, failure, behind }) {
   const outcome = failure === null ? "" : " failed";
   if (kind !== "read")
@@ -57,7 +57,7 @@ function operationMark(replay, { kind, failure, behind }) {
 }
 
 function staleMark(replay) {
-  if (replay.stale.length > MOST_LARGE_MARKS) {
+  if (replay.stale.length > MAX_LARGE_MARKS) {
     return s("g", { class: "stale-mark" }, s("path", { class: "tick", d: "M0 -6V6" }));
   }
 
@@ -75,7 +75,7 @@ function markName({ kind, failure, behind }) {
   return behind > 0 ? "stale read" : name;
 }
 
-/** An item of the legend for each kind of mark that the recording has. */
+/** Creates a legend entry for each marker type in the recording. */
 export function markLegend(replay) {
   const marks = new Map();
   for (const operation of replay.operations) {
@@ -90,8 +90,8 @@ export function markLegend(replay) {
 
 export class Strip {
   /**
-   * Calls `seek(time)` while the pointer is down, `choose(read)` on a click on a stale read, and
-   * `align(share)` with the width of the names before the time axis.
+   * Mounts the strip in `host`. Scrubbing calls `seek(time)`, and clicking a stale read calls
+   * `choose(read)`. Each redraw calls `align(fraction)` with the label column's relative width.
    */
   constructor(host, replay, { seek, choose, align }) {
     this.replay = replay;
@@ -116,22 +116,22 @@ export class Strip {
     });
   }
 
-  /** The time below the pointer. */
+  /** Converts a pointer event's position to simulated time. */
   timeAt(event) {
     const { from, until } = this.replay;
     const pixels = event.clientX - this.svg.getBoundingClientRect().left;
     const x = (pixels / this.svg.clientWidth) * this.width;
-    const share = (x - this.left) / (this.width - this.left);
-    return from + share * (until - from);
+    const fraction = (x - this.left) / (this.width - this.left);
+    return from + fraction * (until - from);
   }
 
   x(t) {
     const { from, until } = this.replay;
-    const share = (clamp(t, from, until) - from) / (until - from);
-    return this.left + share * (this.width - this.left);
+    const fraction = (clamp(t, from, until) - from) / (until - from);
+    return this.left + fraction * (this.width - this.left);
   }
 
-  /** The replicas, and the stores and clients of the locations with most stale reads. */
+  /** Selects the rows to draw: replicas first, then caches and clients ranked by stale reads. */
   rows() {
     const { groups, stale, operations } = this.replay;
     const weight = ({ location }) =>
@@ -140,18 +140,18 @@ export class Strip {
     readers.sort((a, b) => weight(b) - weight(a));
 
     const replicas = groups.filter((group) => group.kind === "replica");
-    const replicaRows = Math.max(MOST_ROWS - readers.length, LEAST_REPLICA_ROWS);
-    return [...replicas.slice(0, replicaRows), ...readers].slice(0, MOST_ROWS);
+    const replicaRows = Math.max(MAX_ROWS - readers.length, MIN_REPLICA_ROWS);
+    return [...replicas.slice(0, replicaRows), ...readers].slice(0, MAX_ROWS);
   }
 
-  /** The caches that have a valid entry during the recording. */
+  /** Returns the cache groups that hold an unexpired entry at some point in the recording. */
   cacheRows() {
     const { groups, from } = this.replay;
     const isUsed = ({ held }) => held.some((entry) => entry.expires > from);
     return groups.filter((group) => group.kind !== "replica" && group.members.some(isUsed));
   }
 
-  /** A row for each location whose clients have no store of their own. */
+  /** Returns a row for each client location with no replica, edge cache, or local cache. */
   clientRows() {
     const locations = new Set(this.replay.operations.map((operation) => operation.location));
     for (const group of this.replay.groups) {
@@ -177,17 +177,20 @@ export class Strip {
     this.drawCommits(bottom);
     for (const takeover of replay.takeovers) this.drawTakeover(takeover, rows);
 
-    const rowOf = operationRows(rows);
+    const rowByLocation = operationRows(rows);
     for (const operation of replay.operations) {
-      if (operation.ended === null || !rowOf.has(operation.location)) continue;
-      this.drawOperation(operation, rowOf.get(operation.location) * ROW_HEIGHT + MARK_OFFSET);
+      if (operation.ended === null || !rowByLocation.has(operation.location)) continue;
+      this.drawOperation(
+        operation,
+        rowByLocation.get(operation.location) * ROW_HEIGHT + MARK_OFFSET,
+      );
     }
 
     this.head = this.add("path", { class: "playhead", d: `M0 0V${bottom + 4}` });
     this.show(this.time ?? replay.from);
   }
 
-  /** Adds an element on top of the others, and returns it. */
+  /** Appends an SVG element on top of the existing ones and returns it. */
   add(name, attributes, ...children) {
     return this.svg.appendChild(s(name, attributes, ...children));
   }
@@ -198,7 +201,7 @@ export class Strip {
       this.add("path", { class: "row-sign", d, transform: `translate(8 ${y + 8})` });
     }
 
-    const name = fitted(this.replay.city(row.location), this.left - 26);
+    const name = truncateToWidth(this.replay.city(row.location), this.left - 26);
     this.add("text", { class: "row-name", x: 18, y: y + 12 }, name);
     this.add("text", { class: "row-kind", x: 18, y: y + 24 }, STORE_NAMES[row.kind] ?? row.kind);
     this.add("path", { class: "row-track", d: `M${this.left} ${y + MARK_OFFSET}H${this.width}` });
@@ -208,14 +211,14 @@ export class Strip {
       const top = y + 2 + index * height;
       for (const entry of member.held) this.drawEntry(entry, top, height);
 
-      // What a store holds while it is down reaches nobody, so this covers it.
+      // Paint outages over the entries, since a store can't serve them while it's down.
       for (const [start, end] of this.replay.downtimes(row, member)) {
         this.drawBar({ look: "down", start, end }, "down", top, height);
       }
     }
   }
 
-  /** An entry is first pending, then current, then outdated, and at last expired. */
+  /** Draws one bar per phase of an entry's lifetime: pending, current, outdated, and expired. */
   drawEntry({ version, from, until, expires }, y, height) {
     const outdated = Math.max(this.replay.outdatedSince(version), from);
     const committed = Math.max(this.replay.committedSince(version), from);
@@ -251,10 +254,10 @@ export class Strip {
 
   drawCommits(bottom) {
     const { commits, from, until } = this.replay;
-    const shown = commits.filter(({ since }) => since > from && since < until);
-    if (shown.length > MOST_COMMIT_LINES) return;
+    const visibleCommits = commits.filter(({ since }) => since > from && since < until);
+    if (visibleCommits.length > MAX_COMMIT_LINES) return;
 
-    for (const { since } of shown) {
+    for (const { since } of visibleCommits) {
       this.add("path", { class: "commit", d: `M${this.x(since)} 0V${bottom}` });
     }
   }
@@ -277,15 +280,15 @@ export class Strip {
     }
   }
 
-  /** Marks the start of a write, or the end of a read. */
+  /** Draws a marker at a write's start time or a read's end time. */
   drawOperation(operation, y) {
     const x = this.x(operation.kind === "read" ? operation.ended : operation.begun);
     const mark = operationMark(this.replay, operation);
-    const placed = this.add("g", { transform: translation(x, y) }, mark);
+    const marker = this.add("g", { transform: translation(x, y) }, mark);
 
     if (operation.behind > 0) {
-      const title = s("title", {}, answerText(this.replay, operation));
-      fill(placed, { class: "stale-read", onclick: () => this.choose(operation) }, [title]);
+      const title = s("title", {}, describeRead(this.replay, operation));
+      fill(marker, { class: "stale-read", onclick: () => this.choose(operation) }, [title]);
     }
   }
 

@@ -1,14 +1,14 @@
-// How simulated time passes while a recording plays. Messages take milliseconds and caches hold
-// values for minutes, so by default time slows down while something happens and hurries through
-// quiet periods.
+// Messages take milliseconds while cache entries live for minutes, so no constant playback speed
+// suits both. The default tempo compresses the gaps between events logarithmically: a 100 ms gap
+// plays for about 1 s, and a 60 s gap for about 3.5 s.
 
 import { countWhile } from "./replay.js";
 
-/** The longest playback at the default speed, in seconds. */
-const LONGEST_PLAYBACK = 50;
-/** The longest playback before the write that the featured read misses, in seconds. */
-const LONGEST_LEAD = 2;
-/** Choices of a steady speed: simulated seconds per second, and their labels. */
+/** Cap on adaptive playback time after the lead-in, in seconds. */
+const MAX_PLAYBACK_SECONDS = 50;
+/** Cap on the lead-in, in seconds: the playback before the write that the featured read misses. */
+const MAX_LEAD_SECONDS = 2;
+/** Constant-speed menu options, in simulated seconds per playback second. */
 export const STEADY_SPEEDS = [
   { speed: 0.01, label: "10 ms" },
   { speed: 0.1, label: "100 ms" },
@@ -17,11 +17,11 @@ export const STEADY_SPEEDS = [
   { speed: 60, label: "1 min" },
 ];
 const PAUSE_SECONDS = { long: 1.6, commit: 0.6, short: 0.5 };
-/** Later stale reads get a short pause, because the reader knows them by then. */
+/** Only the first few stale reads get a long pause. After that, the viewer knows the pattern. */
 const READS_WITH_LONG_PAUSE = 4;
 
-/** The seconds for which the playback pauses, by simulated time. */
-function pausesOf(replay) {
+/** Maps each simulated time where playback should pause to the pause length in seconds. */
+function pauseSchedule(replay) {
   const pauses = new Map();
   for (const [index, read] of replay.stale.entries()) {
     const isEarly = index < READS_WITH_LONG_PAUSE;
@@ -38,7 +38,7 @@ function pausesOf(replay) {
   return pauses;
 }
 
-/** The times within the recording at which something happens, in order. */
+/** Returns the sorted, distinct event times inside the recording window. */
 function eventTimes(replay, pauses) {
   const times = new Set(pauses.keys());
   for (const { start, end } of replay.messages) times.add(start).add(end);
@@ -48,9 +48,9 @@ function eventTimes(replay, pauses) {
   return inside.sort((a, b) => a - b);
 }
 
-/** A piecewise linear function from seconds of playback to simulated time. */
+/** A piecewise linear mapping between playback time and simulated time. */
 export class Tempo {
-  /** Each point has the seconds `played` and the simulated `time`; both never decrease. */
+  /** Takes breakpoints whose `played` and simulated `time` seconds are both nondecreasing. */
   constructor(points) {
     this.points = points;
     this.end = points.at(-1).played;
@@ -64,11 +64,11 @@ export class Tempo {
   }
 
   /**
-   * Gives each interval between two events a time that grows slowly with its length, and pauses at
-   * stale reads.
+   * Builds a tempo that scales the gaps between events logarithmically and pauses on commits, stale
+   * reads, and other anomalies.
    */
   static adaptive(replay) {
-    const pauses = pausesOf(replay);
+    const pauses = pauseSchedule(replay);
 
     const points = [{ played: 0, time: replay.from }];
     for (const time of [...eventTimes(replay, pauses), replay.until]) {
@@ -80,7 +80,7 @@ export class Tempo {
     return new Tempo(points).shortened(replay);
   }
 
-  /** The seconds of playback before the write that the featured read misses; 0 without one. */
+  /** Returns the playback seconds before the write that the featured read misses, or 0 if none. */
   lead({ featured, operations }) {
     if (!featured?.behind) return 0;
 
@@ -88,11 +88,11 @@ export class Tempo {
     return write ? this.played(write.begun) : 0;
   }
 
-  /** This tempo, but fast enough for `LONGEST_LEAD` and `LONGEST_PLAYBACK`. */
+  /** Returns a copy, sped up as needed to fit `MAX_LEAD_SECONDS` and `MAX_PLAYBACK_SECONDS`. */
   shortened(replay) {
     const lead = this.lead(replay);
-    const scale = Math.min(LONGEST_PLAYBACK / (this.end - lead), 1);
-    const leadScale = Math.min(LONGEST_LEAD / lead, scale);
+    const scale = Math.min(MAX_PLAYBACK_SECONDS / (this.end - lead), 1);
+    const leadScale = Math.min(MAX_LEAD_SECONDS / lead, scale);
 
     const points = this.points.map(({ played, time }) => ({
       played: Math.min(played, lead) * leadScale + Math.max(played - lead, 0) * scale,
@@ -102,30 +102,30 @@ export class Tempo {
   }
 
   /**
-   * Interpolates from one field of the points to the other. During a pause, the result is its
-   * start.
+   * Maps `value` from the `input` axis to the `output` axis by linear interpolation. A simulated
+   * time with a pause maps to the start of that pause.
    */
-  interpolate(value, { given, wanted }) {
-    const next = countWhile(this.points, (point) => point[given] < value);
-    if (next === 0) return this.points[0][wanted];
-    if (next === this.points.length) return this.points.at(-1)[wanted];
+  interpolate(value, { input, output }) {
+    const next = countWhile(this.points, (point) => point[input] < value);
+    if (next === 0) return this.points[0][output];
+    if (next === this.points.length) return this.points.at(-1)[output];
 
     const before = this.points[next - 1];
     const after = this.points[next];
-    // Rounding must not move the time before its event.
-    if (value === after[given]) return after[wanted];
+    // Return breakpoints exactly, or floating-point error could land just before the event.
+    if (value === after[input]) return after[output];
 
-    const share = (value - before[given]) / (after[given] - before[given]);
-    return before[wanted] + share * (after[wanted] - before[wanted]);
+    const fraction = (value - before[input]) / (after[input] - before[input]);
+    return before[output] + fraction * (after[output] - before[output]);
   }
 
-  /** The simulated time after `played` seconds. */
+  /** Converts playback seconds to simulated time. */
   time(played) {
-    return this.interpolate(played, { given: "played", wanted: "time" });
+    return this.interpolate(played, { input: "played", output: "time" });
   }
 
-  /** The playback time at which a simulated time is reached. */
+  /** Converts simulated time to playback seconds. */
   played(t) {
-    return this.interpolate(t, { given: "time", wanted: "played" });
+    return this.interpolate(t, { input: "time", output: "played" });
   }
 }

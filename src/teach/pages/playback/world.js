@@ -1,11 +1,11 @@
-// A recording as a moving picture: `createWorld(element, recording, { onSelect })`.
+// Plays a recording as an animated map and timeline. The entry point is `createWorld`.
 
 import { h, s } from "../common/dom.js";
 import { counted, seconds } from "../common/format.js";
-import { avoidsMotion, clamp, legendItem } from "./drawing.js";
+import { prefersReducedMotion, clamp, legendItem } from "./drawing.js";
 import { Flights } from "./flights.js";
 import { LiveMap, STORE_SHAPES } from "./live_map.js";
-import { STORE_NAMES, momentsOf, versionName } from "./moments.js";
+import { STORE_NAMES, recordedMoments, versionName } from "./moments.js";
 import { Notes } from "./notes.js";
 import { Player } from "./player.js";
 import { Present } from "./present.js";
@@ -32,7 +32,7 @@ class LiveWorld {
     this.subtitle = subtitle;
     this.onSelect = onSelect;
     this.replay = new Replay(recording);
-    this.moments = momentsOf(this.replay);
+    this.moments = recordedMoments(this.replay);
     this.selected = null;
     this.played = 0;
     this.setTempo("");
@@ -44,7 +44,7 @@ class LiveWorld {
     this.element = this.build(mapHost, stripHost);
     host.replaceChildren(this.element);
 
-    // The pictures measure their hosts, so these must be in the page first.
+    // The map and strip measure their containers, which must already be in the DOM.
     this.addMap(mapHost, actions);
     this.addStrip(stripHost, actions);
     this.showPoster();
@@ -54,7 +54,7 @@ class LiveWorld {
     const point = (name) => this.point(name);
     this.map = new LiveMap(host, this.replay, { choose: point, look: point });
 
-    const isStill = avoidsMotion();
+    const isStill = prefersReducedMotion();
     this.flights = new Flights(this.map, this.replay, { isStill });
     this.notes = new Notes(this.map, this.replay, this.moments, { isStill, choose });
 
@@ -66,16 +66,14 @@ class LiveWorld {
   }
 
   addStrip(host, actions) {
-    // The slider begins where the time axis does.
-    const align = (share) => {
-      this.range.style.marginInlineStart = `calc(${(share * 100).toFixed(2)}% - 8px)`;
+    // Line up the slider with the start of the time axis.
+    const align = (fraction) => {
+      this.range.style.marginInlineStart = `calc(${(fraction * 100).toFixed(2)}% - 8px)`;
     };
     this.strip = new Strip(host, this.replay, { ...actions, align });
   }
 
-  /**
-   * Before the first playback, the featured read is shown, so that a glance explains the picture.
-   */
+  /** Shows the featured operation as a poster frame, giving a preview before playback starts. */
   showPoster() {
     const { featured } = this.replay;
     this.show(featured ? this.tempo.played(featured.committed ?? featured.ended) : 0);
@@ -137,8 +135,8 @@ class LiveWorld {
     const where = [recording.case, recording.namespace].filter(Boolean).join(" · ");
     const part = `Key ${recording.key} of ${where}, ${when}`;
 
-    const cut = recording.is_cut ? " The recording ends early: too many events." : "";
-    return `${part}: ${stale.length} of ${counted(reads.length, "read")} stale.${cut}`;
+    const truncationNotice = recording.is_cut ? " The recording ends early: too many events." : "";
+    return `${part}: ${stale.length} of ${counted(reads.length, "read")} stale.${truncationNotice}`;
   }
 
   controls() {
@@ -187,7 +185,7 @@ class LiveWorld {
     return h("label", { class: "speed", title }, "Speed ", menu);
   }
 
-  /** The playback as the player sees it: its time counts seconds of playback. */
+  /** Returns the adapter that `Player` drives. All of its times are in playback seconds. */
   playback() {
     const world = this;
     return {
@@ -215,24 +213,26 @@ class LiveWorld {
 
   legend() {
     const kinds = Object.keys(STORE_NAMES);
-    const used = kinds.filter((kind) => this.replay.groups.some((group) => group.kind === kind));
+    const usedKinds = kinds.filter((kind) =>
+      this.replay.groups.some((group) => group.kind === kind),
+    );
     const hasPending = this.replay.writes.some(({ begun, committed }) => begun < committed);
 
     return h("ul", { class: "steps", "aria-label": "Legend" }, [
-      ...used.map((kind) => storeLegendItem(kind, "", STORE_NAMES[kind])),
+      ...usedKinds.map((kind) => storeLegendItem(kind, "", STORE_NAMES[kind])),
       hasPending && storeLegendItem("replica", "pending", "not yet committed"),
-      storeLegendItem(used.at(-1) ?? "edge", "current", "last commit"),
-      storeLegendItem(used.at(-1) ?? "edge", "outdated", "old version"),
+      storeLegendItem(usedKinds.at(-1) ?? "edge", "current", "last commit"),
+      storeLegendItem(usedKinds.at(-1) ?? "edge", "outdated", "old version"),
       ...markLegend(this.replay),
     ]);
   }
 
-  /** The simulated time. */
+  /** Current simulated time, in seconds. */
   get time() {
     return this.tempo.time(this.played);
   }
 
-  /** Shows the world after some seconds of playback. */
+  /** Renders the frame at playback time `played`, in seconds. */
   show(played) {
     this.isPoster = false;
     this.played = clamp(played, 0, this.tempo.end);
@@ -244,19 +244,19 @@ class LiveWorld {
     this.strip.show(time);
     this.present.show(time, this.played, this.player.isPlaying);
 
-    // An explanation must not stay below another stale read.
+    // Deselect on reaching a different stale read, so the old explanation doesn't appear under it.
     const { moment } = this.present;
     if (this.selected && moment?.look === "stale" && moment.at !== this.selected.ended) {
       this.selected = null;
       this.onSelect?.(null);
     }
 
-    const share = (time - replay.from) / (replay.until - replay.from);
-    this.range.value = String(Math.round(share * SLIDER_STEPS));
+    const fraction = (time - replay.from) / (replay.until - replay.from);
+    this.range.value = String(Math.round(fraction * SLIDER_STEPS));
     this.range.setAttribute("aria-valuetext", `${time.toFixed(3)} s`);
   }
 
-  /** The time of the next or previous event; undefined if there is none. */
+  /** Returns the time of the next (`direction > 0`) or previous event, or undefined if none. */
   nextEvent(moments, direction) {
     const now = this.time;
     if (direction > 0) return moments.find(({ at }) => at > now + NANOSECOND)?.at;
@@ -268,9 +268,7 @@ class LiveWorld {
     this.seek(this.nextEvent(this.moments, direction) ?? (direction > 0 ? until : from));
   }
 
-  /**
-   * After the last stale read follows the first one. If a read is selected, the selection moves.
-   */
+  /** Seeks to the next or previous stale read, wrapping around. An active selection follows. */
   stepToStale(direction) {
     const stale = this.moments.filter((moment) => moment.look === "stale");
     const t = this.nextEvent(stale, direction) ?? (direction > 0 ? stale[0] : stale.at(-1))?.at;
@@ -280,14 +278,14 @@ class LiveWorld {
     else this.seek(t);
   }
 
-  /** Stops the playback at a simulated time. */
+  /** Pauses playback and jumps to simulated time `t`. */
   seek(t) {
     this.player.pause();
     this.show(this.tempo.played(t));
     this.present.announce(this.time);
   }
 
-  /** Uses a steady speed, in simulated seconds per second, or the default if it is empty. */
+  /** Sets the speed in simulated seconds per second. An empty string selects the adaptive tempo. */
   setTempo(speed) {
     const time = this.tempo ? this.time : this.replay.from;
     this.tempo =
@@ -303,13 +301,13 @@ class LiveWorld {
     this.redraw();
   }
 
-  /** Draws the same instant again. Playback still starts at the beginning if it has not yet run. */
+  /** Redraws the current frame. Preserves the poster state so that Play still starts from zero. */
   redraw() {
     if (this.isPoster) this.showPoster();
     else this.show(this.played);
   }
 
-  /** Selects a read: shows its end, highlights its messages, and reports it. */
+  /** Seeks to the end of `read`, highlights its messages, and notifies `onSelect`. */
   select(read) {
     this.selected = read;
     this.seek(read.ended);
@@ -319,7 +317,7 @@ class LiveWorld {
     this.onSelect?.({ case: label, trial, namespace, key, location, begun_ns: read.begun_ns });
   }
 
-  /** The pointer or the focus is on a pin; null if it has left. */
+  /** Describes the hovered or focused pin in the caption. A null `name` restores the caption. */
   point(name) {
     const pin = this.map.pins.find((pin) => pin.name === name);
     this.present.pointed = pin ? this.map.describe(pin) : null;
@@ -330,7 +328,7 @@ class LiveWorld {
     if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches("select")) return;
 
     const isOnSlider = event.target === this.range;
-    // Buttons and pins use the space bar themselves.
+    // Buttons and pins have their own Space key handling.
     const isSpaceFree = !event.target.closest("button, .pin");
 
     if (event.key === "n") this.stepToStale(1);
@@ -345,10 +343,11 @@ class LiveWorld {
 }
 
 /**
- * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with
- * what identifies it: `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null
- * when another stale read is shown. A `heading`, a `subtitle` and a `narration`, which is a list of
- * `{ at, text }`, replace the generated words.
+ * Mounts a player for `recording` in `element`.
+ *
+ * Selecting a stale read calls `options.onSelect` with its `case`, `trial`, `namespace`, `key`,
+ * `location`, and `begun_ns`. Reaching a different stale read then calls `onSelect(null)`. The
+ * `heading`, `subtitle`, and `narration` (`{ at, text }[]`) options override the generated text.
  */
 export function createWorld(element, recording, options) {
   return new LiveWorld(element, recording, options);

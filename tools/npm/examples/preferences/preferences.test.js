@@ -1,5 +1,5 @@
-// What users see after they change a setting, when their next request reaches another city.
-// Cloudflare documents that other cities can return the old value for up to 60 seconds.
+// Tests what a user sees when they update a setting and their next request lands in another city.
+// Per Cloudflare's docs, that city may serve the stale value for up to 60 seconds.
 import { staleKV } from "edgelag/vitest";
 import { expect, test } from "vitest";
 import worker from "./worker.js";
@@ -12,7 +12,7 @@ async function call(kv, options) {
 const read = (kv) => call(kv);
 const change = (kv, preferences) => call(kv, { method: "PUT", body: JSON.stringify(preferences) });
 
-// The user has opened the application in both cities.
+// Creates a store with the light theme written in Paris and already cached in Tokyo.
 async function storeWithLightTheme() {
   const store = await staleKV();
   await change(store.paris, { theme: "light" });
@@ -21,7 +21,7 @@ async function storeWithLightTheme() {
   return store;
 }
 
-test("other cities show a change after a minute", async () => {
+test("an update reaches other cities after a minute", async () => {
   const { paris, tokyo, advance, why } = await storeWithLightTheme();
   expect(await change(paris, { theme: "dark" })).toEqual({ theme: "dark" });
   expect(await read(tokyo)).toEqual({ theme: "light" });
@@ -30,8 +30,8 @@ test("other cities show a change after a minute", async () => {
   expect(await read(tokyo)).toEqual({ theme: "dark" });
 });
 
-// A bug of this Worker: it changes a value that it has read from a cache.
-test.fails("a change in Tokyo keeps the change from Paris", async () => {
+// Known bug: the Worker does a read-modify-write on a cached value, which causes a lost update.
+test.fails("an update in Tokyo preserves the update from Paris", async () => {
   const { paris, tokyo, advance } = await storeWithLightTheme();
   await change(paris, { theme: "dark" });
   await advance(5);

@@ -1,8 +1,8 @@
-// Preferences of users: GET /USER returns them, PUT /USER changes some of them. In the older
-// service-worker syntax.
-addEventListener("fetch", (/** @type {any} */ event) => event.respondWith(answer(event.request)));
+// A user preferences API in the legacy service worker syntax. GET /USER returns the preferences,
+// and PUT /USER merges in changes.
+addEventListener("fetch", (/** @type {any} */ event) => event.respondWith(handle(event.request)));
 
-async function answer(request) {
+async function handle(request) {
   const userId = decodeURIComponent(new URL(request.url).pathname.slice(1));
   const stored = await MY_KV_NAMESPACE.get(userId);
   if (request.method === "PUT") {

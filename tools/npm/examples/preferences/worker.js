@@ -1,4 +1,4 @@
-// Preferences of users: GET /USER returns them, PUT /USER changes some of them. As an ES module.
+// A user preferences API as an ES module. GET /USER reads them, and PUT /USER merges in changes.
 export default {
   async fetch(request, env) {
     const userId = decodeURIComponent(new URL(request.url).pathname.slice(1));

@@ -1,4 +1,4 @@
-// An ordinary suite: it knows nothing about cities, caches or edgelag.
+// An ordinary test suite with no knowledge of locations, caches, or edgelag.
 import { SELF } from "cloudflare:test";
 import { expect, it } from "vitest";
 
@@ -9,7 +9,7 @@ const call = (method, path, { token = undefined, body = undefined } = {}) =>
     headers: token ? { Authorization: `Bearer ${token}` } : {},
   });
 
-it("shows a notice that was published", async () => {
+it("shows a published notice", async () => {
   const published = ["Welcome"];
   for (const body of ["Maintenance at noon", "Maintenance has begun", "Maintenance has ended"]) {
     await call("PUT", "/notice", { body });
@@ -18,7 +18,7 @@ it("shows a notice that was published", async () => {
   }
 });
 
-it("refuses an unknown token", async () => {
+it("rejects an unknown token", async () => {
   expect((await call("GET", "/account", { token: "guessed" })).status).toBe(401);
 });
 

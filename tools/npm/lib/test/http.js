@@ -1,23 +1,23 @@
-// Requests to `edgelag serve`. Unlike `fetch`, they can carry any Host, and keep the bytes of
-// headers.
+// HTTP helpers for proxying to `edgelag serve`. They use `node:http` because, unlike `fetch`, it
+// allows any Host header and preserves raw header bytes.
 import { Agent, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 
-const CONNECTION_HEADERS = ["connection", "expect", "keep-alive", "transfer-encoding"];
+const HOP_BY_HOP_HEADERS = ["connection", "expect", "keep-alive", "transfer-encoding"];
 
-// The timeout closes idle connections before the server does.
+// Close idle connections before the server times them out.
 const agent = new Agent({ keepAlive: true, timeout: 2000 });
 
-/** Sends a request with its whole body. Resolves to `{ status, reason, headers, body }`. */
+/** Sends a fully buffered request. Resolves to `{ status, reason, headers, body }`. */
 export function send(url, { method = "GET", path, headers = {}, body = Buffer.alloc(0) }) {
   return new Promise((resolve, reject) => {
-    const receive = (answer) => {
+    const receive = (response) => {
       const head = {
-        status: answer.statusCode,
-        reason: answer.statusMessage,
-        headers: answer.headers,
+        status: response.statusCode,
+        reason: response.statusMessage,
+        headers: response.headers,
       };
-      buffer(answer).then((body) => resolve({ ...head, body }), reject);
+      buffer(response).then((body) => resolve({ ...head, body }), reject);
     };
     request(url, { method, path, headers: withLength(headers, body), agent }, receive)
       .on("error", reject)
@@ -25,40 +25,40 @@ export function send(url, { method = "GET", path, headers = {}, body = Buffer.al
   });
 }
 
-/** Passes an answer of `send` on to a client. */
+/** Relays a response from `send` to the client. */
 export function respond(response, { status, reason, headers, body }) {
   response.writeHead(status, reason, withLength(headers, body)).end(body);
 }
 
-/** Headers for a body that is sent in one piece, without those that concern only one connection. */
+/** Copies `headers`, setting Content-Length for `body` and dropping hop-by-hop headers. */
 function withLength(headers, body) {
-  const kept = { ...headers, "content-length": body.length };
-  for (const name of CONNECTION_HEADERS) delete kept[name];
-  return kept;
+  const result = { ...headers, "content-length": body.length };
+  for (const name of HOP_BY_HOP_HEADERS) delete result[name];
+  return result;
 }
 
-/** A session of a server. */
+/** An HTTP client bound to one server session. */
 export class Store {
   constructor(url, session) {
     this.url = url;
     this.session = session;
   }
 
-  /** Sends a request, which enters at a location if one is given. */
+  /** Sends a request in this session. `location`, if given, overrides the request's location. */
   send(request, location) {
     const headers = { ...request.headers, "el-session": this.session };
     if (location) headers["el-location"] = location;
     return send(this.url, { ...request, headers });
   }
 
-  /** Calls a path below `/edgelag/`. Resolves to its JSON; throws the server's message. */
+  /** Calls an `/edgelag/` control endpoint. Returns parsed JSON or throws the server's error. */
   async control(method, path) {
     const { status, body } = await this.send({ method, path: `/edgelag/${path}` });
     if (status !== 200) throw new Error(String(body).trim());
     return JSON.parse(body);
   }
 
-  /** Lets simulated seconds pass. */
+  /** Advances the session's simulated clock. */
   async advance(seconds) {
     await this.control("POST", `advance?seconds=${seconds.toFixed(6)}`);
   }

@@ -1,4 +1,4 @@
-// The command `edgelag test`.
+// Entry point for `edgelag test`.
 import { constants } from "node:os";
 import { HELP, parseOptions } from "./options.js";
 import { report } from "./report.js";
@@ -6,10 +6,10 @@ import { runSchedule } from "./run.js";
 import { search } from "./search.js";
 import { runSuite } from "./suite.js";
 
-/** The suite has its own process group, so it gets no signal from the terminal. */
+/** Signals that abort the run. The suite is in its own process group and won't receive them. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"];
 
-/** Runs the command with the arguments after `test`. Resolves to its exit code. */
+/** Runs `edgelag test` and returns the exit code. `argv` holds the arguments after `test`. */
 export async function main(argv) {
   const interruption = new AbortController();
   const interrupt = (name) => interruption.abort(name);
@@ -34,16 +34,16 @@ export async function main(argv) {
   }
 }
 
-/** Searches for a failure, and resolves to the `{ lines, code }` of its report. */
+/** Searches for a failing schedule and returns the report as `{ lines, code }`. */
 async function test({ command, seeds, timeLimit, scenario, out }, signal) {
   const deadline = performance.now() + timeLimit * 1000;
 
-  // A stale read can make a suite wait forever, which is a failure, too. The first run sets the
-  // limit, in seconds.
-  let runLimit;
+  // A stale read can hang the suite, so a timeout counts as a failure. The timeout, in seconds, is
+  // derived from the baseline run's duration.
+  let runTimeout;
   async function suite(url) {
-    const result = await runSuite(command, { url, timeLimit: runLimit, signal });
-    runLimit ??= 60 + 10 * result.seconds;
+    const result = await runSuite(command, { url, timeLimit: runTimeout, signal });
+    runTimeout ??= 60 + 10 * result.seconds;
     return result;
   }
 
@@ -58,7 +58,7 @@ async function test({ command, seeds, timeLimit, scenario, out }, signal) {
   return report(result, { folder: out, repeat: (seed) => commandFor(seed, scenario, command) });
 }
 
-/** The command line that runs only this seed. */
+/** Builds the shell command that reproduces the run for `seed`. */
 function commandFor(seed, scenario, command) {
   const words = ["npx", "edgelag", "test", "--seed", String(seed)];
   if (scenario) words.push("--scenario", scenario);

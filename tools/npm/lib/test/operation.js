@@ -1,33 +1,33 @@
-// What a request of a KV binding does, and how two answers to a read differ.
+// Parses KV requests and normalizes responses so that reads from two stores can be compared.
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 
-/** The shortest life of a value in Workers KV, in seconds. */
+/** The minimum expiration TTL that Workers KV accepts, in seconds. */
 const MIN_TTL = 60;
-/** The most keys in one page of a list. */
-const MAX_PAGE = 1000;
-/** A report cuts values after this many characters. */
-const SHOWN_CHARACTERS = 100;
-/** The namespace in a path of the REST API, and what follows it. */
+/** The maximum number of keys per list page. */
+const MAX_PAGE_SIZE = 1000;
+/** Reports truncate values longer than this. */
+const MAX_DISPLAY_CHARS = 100;
+/** Matches a REST API path, capturing the namespace and the remaining path. */
 const REST_PATH = /^\/client\/v4\/accounts\/[^/]*\/storage\/kv\/namespaces\/([^/]+)\/(.+)$/s;
 const KINDS = { GET: "get", PUT: "write", DELETE: "write" };
 
-/** `URL` would remove keys such as `%2E%2E` from the path. */
+/** Splits off the query string. Avoids `URL`, which would normalize away keys like `%2E%2E`. */
 function splitPath(path) {
   const [, pathname, query] = /^([^?]*)\??(.*)$/s.exec(path);
   return { pathname, query: new URLSearchParams(query) };
 }
 
-/** A request or an answer with another body. */
+/** Copies a request or response, replacing its body with `body` encoded as JSON. */
 function withJson(message, body) {
   return { ...message, body: Buffer.from(JSON.stringify(body)) };
 }
 
 /**
- * Returns `{ kind, namespace, keys }`, where the key of a list is its prefix; `undefined` for an
- * invalid request.
+ * Parses a binding request into `{ kind, namespace, keys }`, or returns `undefined` if invalid.
+ * For a list, `keys` holds just the prefix.
  */
-export function operationOf({ method, path, headers, body }) {
+export function parseOperation({ method, path, headers, body }) {
   const namespace = headers["el-namespace"] ?? "kv";
   const { pathname, query } = splitPath(path);
   if (method === "GET" && pathname === "/") {
@@ -47,60 +47,60 @@ export function operationOf({ method, path, headers, body }) {
   }
 }
 
-/** The part of a read that concerns one of its keys. */
+/** Narrows a bulk get to a single key. Returns other requests unchanged. */
 export function requestFor(request, kind, key) {
   if (kind !== "bulk get") return request;
   return withJson(request, { ...JSON.parse(request.body), keys: [key] });
 }
 
 /**
- * A put or delete of one key, as `{ namespace, key, request, ttl }`. `ttl` has the seconds until
- * the value expires, if it does. The request can be repeated later, because it names no time of
- * day.
+ * Converts a single-key put or delete into a replayable `{ namespace, key, request, ttl }`.
+ * Absolute expirations become relative TTLs, so a replay doesn't depend on wall-clock time. `ttl`
+ * is in seconds, or `undefined` if the value never expires.
  */
-export function writeOf(request, namespace, key) {
+export function parseWrite(request, namespace, key) {
   const { pathname, query } = splitPath(request.path);
-  const ttl = ttlOf(query.get("expiration_ttl"), query.get("expiration"));
+  const ttl = resolveTtl(query.get("expiration_ttl"), query.get("expiration"));
 
-  // An invalid time stays as it is, so that the server's error names it.
+  // Pass an invalid expiration through, so the server's error quotes the original value.
   if (!(ttl >= MIN_TTL)) return { namespace, key, request, ttl };
   query.set("expiration_ttl", String(ttl));
   return { namespace, key, request: { ...request, path: `${pathname}?${query}` }, ttl };
 }
 
-/** The seconds that a value lives, from either of the two ways to say it. */
-function ttlOf(ttl, expiration) {
+/** Returns the TTL in seconds, given either a relative `ttl` or a Unix `expiration` time. */
+function resolveTtl(ttl, expiration) {
   if (ttl) return Number(ttl);
   if (expiration) return Number(expiration) - Math.floor(Date.now() / 1000);
   return undefined;
 }
 
-/** The writes in a valid request of the REST API, each as from `writeOf`. */
-export function restWritesOf(request) {
+/** Extracts the writes from a valid REST API request, in `parseWrite` format. */
+export function parseRestWrites(request) {
   const [, encoded, action] = REST_PATH.exec(splitPath(request.path).pathname) ?? [];
   if (request.method === "GET" || !action || action === "bulk/get") return [];
 
   const namespace = decodeURIComponent(encoded);
   if (action.startsWith("values/")) {
-    return [writeOf(request, namespace, decodeURIComponent(action.slice("values/".length)))];
+    return [parseWrite(request, namespace, decodeURIComponent(action.slice("values/".length)))];
   }
 
-  // A bulk request has status 200 also if its writes fail, so each becomes a request of its own.
-  const pathOf = (key) =>
+  // A bulk request returns 200 even when its writes fail, so split it into one request per key.
+  const keyPath = (key) =>
     request.path.replace(/\/bulk(\/delete)?(\?.*)?$/s, () => `/values/${encodeURIComponent(key)}`);
   return JSON.parse(request.body).map((entry) => {
     if (request.method !== "PUT") {
-      return writeOf({ method: "DELETE", path: pathOf(entry) }, namespace, entry);
+      return parseWrite({ method: "DELETE", path: keyPath(entry) }, namespace, entry);
     }
 
-    const ttl = ttlOf(entry.expiration_ttl, entry.expiration);
-    const path = pathOf(entry.key) + (ttl ? `?expiration_ttl=${ttl}` : "");
-    return writeOf({ method: "PUT", path, ...formOf(entry) }, namespace, entry.key);
+    const ttl = resolveTtl(entry.expiration_ttl, entry.expiration);
+    const path = keyPath(entry.key) + (ttl ? `?expiration_ttl=${ttl}` : "");
+    return parseWrite({ method: "PUT", path, ...toMultipart(entry) }, namespace, entry.key);
   });
 }
 
-/** The headers and the body that put an entry of a bulk request. */
-function formOf({ value, base64, metadata }) {
+/** Encodes one bulk put entry as multipart form headers and body. */
+function toMultipart({ value, base64, metadata }) {
   const boundary = randomUUID();
   const part = (name, bytes) => [
     `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`,
@@ -116,65 +116,65 @@ function formOf({ value, base64, metadata }) {
   return { headers, body: Buffer.concat(pieces.map((piece) => Buffer.from(piece))) };
 }
 
-/** What an answer says about a key, as far as the application can see it. */
-export function valueIn({ status, headers, body }, kind, key) {
+/** Extracts the application-visible value for `key` from a read response. */
+export function extractValue({ status, headers, body }, kind, key) {
   if (kind === "get") return status === 404 ? null : { body, metadata: headers["cf-kv-metadata"] };
 
   const parsed = JSON.parse(body);
   if (kind === "bulk get") return parsed[key];
-  // Two servers can compute `expiration` in different seconds.
+  // Drop `expiration`: the two servers may compute it on either side of a second boundary.
   return {
-    keys: parsed.keys.map(({ expiration: _expiration, ...listed }) => listed),
+    keys: parsed.keys.map(({ expiration: _expiration, ...entry }) => entry),
     cursor: parsed.cursor,
   };
 }
 
 /**
- * The lagging answer to a read, with what the current answer says about the `expired` keys. The two
- * stores have different clocks, so a difference in those keys is no staleness.
+ * Returns the `lagging` response with the `expired` keys taken from `current` instead. The two
+ * stores' clocks drift apart, so a mismatch on those keys doesn't count as staleness.
  */
 export function withoutExpiry({ request, kind, key, lagging, current, expired }) {
   if (kind !== "list") return expired.has(key) ? current : lagging;
 
   const isExpired = ({ name }) => expired.has(name);
-  const laggingExpired = valueIn(lagging, kind).keys.filter(isExpired);
-  const currentExpired = valueIn(current, kind).keys.filter(isExpired);
+  const laggingExpired = extractValue(lagging, kind).keys.filter(isExpired);
+  const currentExpired = extractValue(current, kind).keys.filter(isExpired);
   if (isDeepStrictEqual(laggingExpired, currentExpired)) return lagging;
 
   const laggingPage = JSON.parse(lagging.body);
   const currentPage = JSON.parse(current.body);
   const keys = [
-    ...laggingPage.keys.filter((listed) => !isExpired(listed)),
+    ...laggingPage.keys.filter((entry) => !isExpired(entry)),
     ...currentPage.keys.filter(isExpired),
   ];
   keys.sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));
 
-  // Other keys would move the end of a full page, and only a store can make the cursor for it.
-  const limit = Number(splitPath(request.path).query.get("key_count_limit") ?? MAX_PAGE);
+  // Merging could shift a page boundary, and only the server can issue the matching cursor.
+  const limit = Number(splitPath(request.path).query.get("key_count_limit") ?? MAX_PAGE_SIZE);
   if (laggingPage.cursor || currentPage.cursor || keys.length > limit) return current;
 
   return withJson(lagging, { ...laggingPage, keys });
 }
 
-/** The answer with the current values, except for each `{ key, lagging }` of `stale`. */
+/** Overlays the `{ key, lagging }` entries in `stale` onto the `current` response. */
 export function combine(kind, current, stale) {
   if (stale.length === 0) return current;
   if (kind !== "bulk get") return stale[0].lagging;
 
   const values = JSON.parse(current.body);
-  for (const { key, lagging } of stale) values[key] = valueIn(lagging, kind, key);
+  for (const { key, lagging } of stale) values[key] = extractValue(lagging, kind, key);
   return withJson(current, values);
 }
 
-/** A value of `valueIn` in a few words. */
+/** Formats an `extractValue` result as a short, single-line string. */
 export function describe(kind, value) {
-  const text = textOf(kind, value);
-  const shown = text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
-  // Values can contain commands for the terminal.
-  return shown.replace(/\p{Cc}/gu, " ");
+  const text = formatValue(kind, value);
+  const truncated = text.length > MAX_DISPLAY_CHARS ? `${text.slice(0, MAX_DISPLAY_CHARS)}…` : text;
+  // Blank out control characters so that values can't inject terminal escape sequences.
+  return truncated.replace(/\p{Cc}/gu, " ");
 }
 
-function textOf(kind, value) {
+function formatValue(kind, value) {
   if (value === null) return "not found";
   if (kind === "bulk get") return JSON.stringify(value);
   if (kind === "list") return JSON.stringify(value.keys.map((key) => key.name));

@@ -1,4 +1,4 @@
-// The arguments of `edgelag test`.
+// Command-line parsing for `edgelag test`.
 import { parseArgs } from "node:util";
 
 export const HELP = `Run your test suite on many schedules of stale reads, and explain the first failure
@@ -33,8 +33,8 @@ const OPTIONS = /** @type {const} */ ({
 const SECONDS_PER_UNIT = { s: 1, min: 60, h: 3600 };
 
 /**
- * Returns `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds, or `null` for
- * `--help`. Throws if invalid.
+ * Parses `argv` into `{ command, seeds, timeLimit, scenario, out }`, with `timeLimit` in seconds.
+ * Returns `null` for `--help` and throws on invalid arguments.
  */
 export function parseOptions(argv) {
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
@@ -52,31 +52,31 @@ export function parseOptions(argv) {
 
   return {
     command,
-    seeds: seedsOf(values.seed, values.schedules),
-    timeLimit: seconds(values["time-limit"]),
+    seeds: parseSeeds(values.seed, values.schedules),
+    timeLimit: parseTimeLimit(values["time-limit"]),
     scenario: values.scenario,
     out: values.out ?? ".",
   };
 }
 
-function seedsOf(seed, schedules) {
+function parseSeeds(seed, schedules) {
   if (seed !== undefined && schedules !== undefined) {
     throw new Error("use either --seed or --schedules");
   }
-  if (seed !== undefined) return [integer("--seed", seed)];
+  if (seed !== undefined) return [parseInteger("--seed", seed)];
 
-  const length = integer("--schedules", schedules ?? "20");
+  const length = parseInteger("--schedules", schedules ?? "20");
   return Array.from({ length }, (_, index) => index + 1);
 }
 
-function integer(name, text) {
+function parseInteger(name, text) {
   if (!/^[1-9]\d{0,5}$/.test(text)) {
     throw new Error(`${name} needs a whole number from 1 to 999999, not "${text}"`);
   }
   return Number(text);
 }
 
-function seconds(text) {
+function parseTimeLimit(text) {
   if (text === undefined) return Infinity;
 
   const [, number, unit] = /^(\d+(?:\.\d+)?)(s|min|h)$/.exec(text) ?? [];

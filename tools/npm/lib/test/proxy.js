@@ -1,29 +1,31 @@
-// The address that the suite gets as EDGELAG_URL.
+// The proxy behind EDGELAG_URL, which intercepts the suite's KV requests to inject stale reads.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { respond, send } from "./http.js";
 
-/** The headers by which the server recognizes requests from pages of other sites. */
-const CHECKED = ["host", "origin", "sec-fetch-site"];
+/** Headers that the server inspects to detect cross-site browser requests. */
+const ORIGIN_HEADERS = ["host", "origin", "sec-fetch-site"];
 
 /**
- * Starts the proxy. `stores` answers the main session. Tests with a session of their own choose
- * cities and times themselves, so the server of `ownSessions()` answers them unchanged. The server
- * at `checkUrl` decides who is refused. Resolves to `{ url, errors, stop() }`.
+ * Starts the proxy and resolves to `{ url, errors, stop() }`.
+ *
+ * Every request must first pass the cross-site check on the server at `checkUrl`. Default-session
+ * requests then go to `stores`. Tests that name a session pick their own locations and timing, so
+ * their requests go unmodified to the server returned by `ownSessions()`.
  */
 export async function startProxy({ stores, checkUrl, ownSessions }) {
   const errors = [];
   let queue = Promise.resolve();
 
-  async function answer(incoming) {
+  async function handle(incoming) {
     const { method, url: path, headers } = incoming;
 
-    // First, because even a request that the server refuses would move the clock and fill caches.
-    const checked = Object.fromEntries(
-      Object.entries(headers).filter(([name]) => CHECKED.includes(name)),
+    // Check up front. Otherwise a rejected request would still advance the clock and warm caches.
+    const originHeaders = Object.fromEntries(
+      Object.entries(headers).filter(([name]) => ORIGIN_HEADERS.includes(name)),
     );
-    const check = await send(checkUrl, { path: "/edgelag/clock", headers: checked });
+    const check = await send(checkUrl, { path: "/edgelag/clock", headers: originHeaders });
     if (check.status !== 200) return check;
 
     const request = { method, path, headers, body: await buffer(incoming) };
@@ -33,18 +35,18 @@ export async function startProxy({ stores, checkUrl, ownSessions }) {
       return send(url, request);
     }
 
-    // An operation is several requests to the stores, which must not mix with those of another.
-    const answered = queue.then(() => stores.answer(request));
-    queue = answered.catch((error) => errors.push(error));
-    return answered;
+    // Serialize operations: each one makes several store requests, which must not interleave.
+    const result = queue.then(() => stores.handle(request));
+    queue = result.catch((error) => errors.push(error));
+    return result;
   }
 
   const server = createServer((incoming, response) => {
-    answer(incoming)
-      .then((answered) => respond(response, answered))
+    handle(incoming)
+      .then((result) => respond(response, result))
       .catch(() => response.destroy());
   });
-  // workerd fails if a connection closes just when it uses it again.
+  // Never close idle connections. workerd fails if a close races with connection reuse.
   server.keepAliveTimeout = 0;
   await once(server.listen(0, "127.0.0.1"), "listening");
 

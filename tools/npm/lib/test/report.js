@@ -1,14 +1,14 @@
-// The result of a search as text, pictures and an exit code.
+// Turns a search result into report text, diagrams, and an exit code.
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { saveUnderFreeName } from "./save.js";
 import { count } from "./search.js";
 
-/** The number of lines that are shown of the suite's output, and of stale reads. */
-const OUTPUT_LINES = 40;
-const LISTED_READS = 10;
+/** Limits on how many suite output lines and stale reads a report shows. */
+const MAX_OUTPUT_LINES = 40;
+const MAX_LISTED_READS = 10;
 
-const DOUBTS = {
+const INCONCLUSIVE_MESSAGES = {
   unrepeatable:
     "failed once, but passed when it ran again. The suite is flaky, or parallel tests use the " +
     "same key. Give each test its own keys, or run the files one after the other " +
@@ -27,20 +27,20 @@ const NO_STALE_READS =
 const STALE_LIST = "A location keeps a list in its cache, and a replica can miss new writes.";
 
 /**
- * Returns `{ lines, code }`, and writes diagrams into `folder`. `repeat(seed)` gives the command
- * for a seed.
+ * Builds the report as `{ lines, code }` and saves any diagrams in `folder`. `repeat(seed)` returns
+ * the command that reproduces a failure.
  */
 export function report(result, { folder, repeat }) {
   const { kind, run, seed, doubts } = result;
-  if (kind === "broken") return { code: 2, lines: [...outputOf(run), BROKEN] };
+  if (kind === "broken") return { code: 2, lines: [...formatOutputTail(run), BROKEN] };
   if (kind === "unused") return { code: 2, lines: [UNUSED] };
   if (kind === "found") {
-    return { code: 1, lines: [...finding(result, folder), `Repeat it: ${repeat(seed)}`] };
+    return { code: 1, lines: [...formatFailure(result, folder), `Repeat it: ${repeat(seed)}`] };
   }
 
   if (doubts.length > 0) {
-    const lines = doubts.map((doubt) => `Seed ${doubt.seed} ${DOUBTS[doubt.kind]}`);
-    return { code: 3, lines: [...outputOf(doubts[0].run), ...lines] };
+    const lines = doubts.map((doubt) => `Seed ${doubt.seed} ${INCONCLUSIVE_MESSAGES[doubt.kind]}`);
+    return { code: 3, lines: [...formatOutputTail(doubts[0].run), ...lines] };
   }
 
   const schedules = count(result.schedules, "schedule");
@@ -50,9 +50,8 @@ export function report(result, { folder, repeat }) {
   return { code: 0, lines };
 }
 
-/** The last lines that the suite has printed. */
-function outputOf({ output }) {
-  const lines = stripVTControlCharacters(output).trim().split("\n").slice(-OUTPUT_LINES);
+function formatOutputTail({ output }) {
+  const lines = stripVTControlCharacters(output).trim().split("\n").slice(-MAX_OUTPUT_LINES);
   return [
     "The output of the suite ends with:",
     ...lines.map((line) => `  | ${line}`.trimEnd()),
@@ -60,24 +59,24 @@ function outputOf({ output }) {
   ];
 }
 
-/** The lines about a failure and the stale reads that cause it. */
-function finding({ run, seed, isMinimal }, folder) {
+/** Formats a suite failure and the stale reads that caused it. */
+function formatFailure({ run, seed, isMinimal }, folder) {
   const reads = run.staleReads;
   const cause =
     reads.length === 1 ? "One stale read makes" : `${reads.length} stale reads together make`;
   const caveat = isMinimal ? "" : " Fewer may be enough; shrinking reached its limit of runs.";
-  const lines = [...outputOf(run), `${cause} the suite fail (seed ${seed}).${caveat}`, ""];
+  const lines = [...formatOutputTail(run), `${cause} the suite fail (seed ${seed}).${caveat}`, ""];
 
-  for (const [index, read] of reads.slice(0, LISTED_READS).entries()) {
+  for (const [index, read] of reads.slice(0, MAX_LISTED_READS).entries()) {
     const suffix = reads.length > 1 ? `-${index + 1}` : "";
     const file = join(folder, `edgelag-seed-${seed}${suffix}.svg`);
-    lines.push(...readLines(read, file), "");
+    lines.push(...formatStaleRead(read, file), "");
   }
   return lines;
 }
 
-/** The lines about one stale read. Its diagram goes to `file`. */
-function readLines({ kind, namespace, key, city, got, expected, explanation }, file) {
+/** Formats one stale read and saves its diagram, if any, with `file` as the preferred path. */
+function formatStaleRead({ kind, namespace, key, city, got, expected, explanation }, file) {
   const operation = kind === "list" ? "list with prefix" : kind;
   const lines = [
     `${namespace}: ${operation} ${JSON.stringify(key)} at ${city}`,
@@ -96,7 +95,7 @@ function readLines({ kind, namespace, key, city, got, expected, explanation }, f
   return lines;
 }
 
-/** Saves a diagram, and returns a line about it. A failure must not hide the finding. */
+/** Saves a diagram and returns a status line. Catches I/O errors so the report still prints. */
 function save(file, diagram) {
   try {
     return `Diagram: ${saveUnderFreeName(file, diagram)}`;

@@ -1,38 +1,40 @@
-// One run of the suite on one schedule, with new servers.
+// Runs the suite once under one schedule, using fresh servers to keep runs independent.
 import { fileURLToPath } from "node:url";
-import { FOR_TESTS, startServer } from "../server.js";
+import { TEST_ARGS, startServer } from "../server.js";
 import { Store } from "./http.js";
 import { startProxy } from "./proxy.js";
 import { Schedule } from "./schedule.js";
 import { Stores } from "./stores.js";
 
-/** Its 16 large cities are enough, because the schedule replaces the locations of the bindings. */
+/** The default scenario. The schedule overrides binding locations, so its 16 cities are enough. */
 const WORKERS_KV = "preset:workers-kv";
-const CURRENT = fileURLToPath(new URL("current.toml", import.meta.url));
-/** A run with more stale reads is not explained: nobody would read it all. */
-const EXPLAINED = 3;
+const CURRENT_SCENARIO = fileURLToPath(new URL("current.toml", import.meta.url));
+/** Skip explanations when a run has more stale reads than this, to keep the report readable. */
+const MAX_EXPLAINED_READS = 3;
 
 /**
- * Calls `suite(url)`, which resolves to `{ failed }`, with stores on the schedule of `seed`. Only
- * the reads whose ids are in `allowed` can be stale; all if it is missing. `known` is `keys` of the
- * first run, which has no pauses. Adds `{ staleReads, operations, keys }` to the result. With
- * `explain`, reads of a failed run get an `explanation`.
+ * Runs `suite(url)` under the schedule for `seed`. Returns the suite's `{ failed }` result extended
+ * with `{ staleReads, operations, keys }`.
+ *
+ * - `allowed` lists the read IDs that may be stale. If omitted, any read may be.
+ * - `known` holds the baseline run's `keys`. The baseline omits it, which disables pauses.
+ * - `explain` attaches an `explanation` to the stale reads if the run fails.
  */
 export async function runSchedule(suite, { scenario, seed, known, allowed, explain }) {
   const servers = [];
   function start(options) {
-    const starting = startServer(options);
-    servers.push(starting);
-    return starting;
+    const startup = startServer(options);
+    servers.push(startup);
+    return startup;
   }
 
   let proxy;
   try {
     const [lagging, current] = await Promise.all([
-      start({ scenario: scenario ?? WORKERS_KV, args: [...FOR_TESTS, "--seed", String(seed)] }),
-      start({ scenario: CURRENT, args: FOR_TESTS }),
+      start({ scenario: scenario ?? WORKERS_KV, args: [...TEST_ARGS, "--seed", String(seed)] }),
+      start({ scenario: CURRENT_SCENARIO, args: TEST_ARGS }),
     ]);
-    const schedule = new Schedule(seed, await locationsOf(lagging), known);
+    const schedule = new Schedule(seed, await fetchLocations(lagging), known);
     const stores = new Stores({
       laggingUrl: lagging.url,
       currentUrl: current.url,
@@ -41,11 +43,11 @@ export async function runSchedule(suite, { scenario, seed, known, allowed, expla
       pauses: Boolean(known),
     });
 
-    // Most suites have no test with a session of its own, so that server starts on demand.
-    let serverOfOwnSessions;
+    // Start this server lazily, since most suites only use the default session.
+    let passthroughServer;
     function ownSessions() {
-      serverOfOwnSessions ??= start({ scenario });
-      return serverOfOwnSessions;
+      passthroughServer ??= start({ scenario });
+      return passthroughServer;
     }
 
     proxy = await startProxy({ stores, checkUrl: current.url, ownSessions });
@@ -54,7 +56,7 @@ export async function runSchedule(suite, { scenario, seed, known, allowed, expla
     if (proxy.errors.length > 0) throw new Error(`the store failed: ${proxy.errors[0].message}`);
 
     const { staleReads, operations } = stores;
-    if (explain && result.failed && staleReads.length <= EXPLAINED) {
+    if (explain && result.failed && staleReads.length <= MAX_EXPLAINED_READS) {
       await addExplanations(staleReads);
     }
     return { ...result, staleReads, operations, keys: schedule.keys() };
@@ -64,7 +66,7 @@ export async function runSchedule(suite, { scenario, seed, known, allowed, expla
   }
 }
 
-async function locationsOf(server) {
+async function fetchLocations(server) {
   const map = await new Store(server.url, "").control("GET", "map");
   return map.map((entry) => entry.location);
 }

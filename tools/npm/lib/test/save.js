@@ -1,10 +1,10 @@
-// Writes files without replacing any.
+// Saves output without overwriting existing files.
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join, parse } from "node:path";
 
 /**
- * Writes `text` to `file`, such as a.svg, or else to the first free one of a.2.svg, a.3.svg …
- * Returns the path.
+ * Writes `text` to `file` and returns the path used. If a.svg already exists, tries a.2.svg,
+ * a.3.svg, and so on.
  */
 export function saveUnderFreeName(file, text) {
   const { dir, name, ext } = parse(file);
@@ -16,7 +16,7 @@ export function saveUnderFreeName(file, text) {
   }
 }
 
-/** Returns false if the name is taken. After a failure, no part of the file remains. */
+/** Writes a new file, or returns false if `path` exists. Removes the partial file on error. */
 function writeNew(path, text) {
   let descriptor;
   try {

@@ -1,12 +1,13 @@
-// Delta debugging: finds few stale reads that still make the suite fail.
+// Most stale reads in a failing run are harmless. Delta debugging isolates the ones that matter.
 // Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE
 // 28(2), 2002.
 
 /**
- * Shrinks `ids`, with which the suite fails, in at most `maxRuns` calls of `attempt(subset)`. That
- * resolves to the ids that occurred if the suite failed, and otherwise to `undefined`. The suite
- * must pass without any. Resolves to `{ ids, isMinimal }`; minimal means that the suite passes if
- * any one of them is left out.
+ * Minimizes the failing set `ids` using at most `maxRuns` attempts. The empty set must pass.
+ *
+ * `attempt(subset)` resolves to the IDs that were actually stale if the suite fails, or `undefined`
+ * if it passes. Returns `{ ids, isMinimal }`, where `isMinimal` means 1-minimal: removing any
+ * single ID makes the suite pass.
  */
 export async function shrink(ids, attempt, maxRuns) {
   const tried = new Set();
@@ -42,7 +43,7 @@ export async function shrink(ids, attempt, maxRuns) {
   return { ids, isMinimal: true };
 }
 
-/** Splits a list into this many parts of nearly equal length. */
+/** Splits `items` into `parts` contiguous chunks of nearly equal size. */
 function split(items, parts) {
   const start = (part) => Math.floor((part * items.length) / parts);
   return Array.from({ length: parts }, (_, part) => items.slice(start(part), start(part + 1)));

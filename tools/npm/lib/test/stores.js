@@ -1,42 +1,39 @@
-// Executes each operation on two stores: the simulated one, which lags, and one that is never
-// stale. A read is stale if their answers differ, and the caller chooses which answer the
-// application gets.
+// Shrinking needs to turn individual stale reads on and off. To allow that, every operation runs
+// against both a simulated *lagging* store and a *current* store that is never stale. A read is
+// stale when the responses differ, and the caller decides which one the application sees.
 //
-// The simulated store has a timeline for each key and each list. So tests that share no key cannot
-// affect each other.
+// The lagging store keeps a separate timeline per key and per list prefix, so tests with disjoint
+// keys can't interfere with each other.
 import { isDeepStrictEqual } from "node:util";
 import { Store } from "./http.js";
 import {
   combine,
   describe,
-  operationOf,
+  parseOperation,
   requestFor,
-  restWritesOf,
-  valueIn,
+  parseRestWrites,
+  extractValue,
   withoutExpiry,
-  writeOf,
+  parseWrite,
 } from "./operation.js";
 import { Sessions, Timeline, WRITE_INTERVAL } from "./timeline.js";
 
-/** The only location of current.toml. */
+/** The only location defined in current.toml. */
 const CURRENT_LOCATION = "IAD";
-/**
- * A write that has succeeded is tried this often on another timeline, where it can meet a fault or
- * a quota.
- */
-const WRITE_ATTEMPTS = 3600;
+/** Maximum attempts to replay a write on another timeline, where it may hit a fault or quota. */
+const MAX_WRITE_ATTEMPTS = 3600;
 
-/** Whether the store has executed a read. "Not found" is an answer, too. */
-function isAnswered({ status }) {
+/** Returns true if the store served the read. A 404 counts, since "not found" is a valid result. */
+function isSuccessfulRead({ status }) {
   return status < 300 || status === 404;
 }
 
-/** Whether a rejected write can succeed later. A full store (507) stays full. */
-function isTemporary({ status }) {
+/** Returns true for transient write errors. 507 is permanent, because a full store stays full. */
+function isRetryable({ status }) {
   return status === 429 || (status >= 500 && status !== 507);
 }
 
-/** Whether a write can change the answer to an operation on a key, or on the prefix of a list. */
+/** Returns true if `write` can change the result of `operation`. For lists, `key` is the prefix. */
 function affects(write, operation, key) {
   if (write.namespace !== operation.namespace) return false;
   if (operation.kind === "list") return write.key.startsWith(key);
@@ -44,9 +41,9 @@ function affects(write, operation, key) {
 }
 
 export class Stores {
-  /** The stale values that the application got. */
+  /** Stale reads that were actually returned to the application. */
   staleReads = [];
-  /** The number of operations of KV bindings. */
+  /** The number of KV binding operations handled so far. */
   operations = 0;
 
   #schedule;
@@ -55,20 +52,20 @@ export class Stores {
   #current;
   #sessions;
 
-  /** By space and key; the key of a list is its prefix. */
+  /** Timelines indexed by `[space, key]`. Lists use their prefix as the key. */
   #timelines = new Map();
   /**
-   * What timelines must repeat, by `kind`:
+   * The change log that timelines replay to catch up. Each entry has a `kind`:
    *
-   * - `binding`: a `write` in a `city`, which the timeline `origin` already has;
-   * - `rest`: a `write` through the REST API;
-   * - `advance`: the `seconds` that a test has advanced.
+   * - `binding`: a `write` from `city`, already applied to the `origin` timeline.
+   * - `rest`: a `write` made through the REST API.
+   * - `advance`: a test advanced the clock by `seconds`.
    */
   #changes = [];
 
   /**
-   * `allows(id)` says whether a read may be stale. Without `pauses`, time passes only as far as
-   * writes need it.
+   * Creates the store pair. `allows(id)` decides whether a read may be stale. If `pauses` is false,
+   * operations skip their scheduled pauses and wait only as long as writes require.
    */
   constructor({ laggingUrl, currentUrl, schedule, allows, pauses }) {
     this.#schedule = schedule;
@@ -78,12 +75,12 @@ export class Stores {
     this.#sessions = new Sessions(laggingUrl);
   }
 
-  /** Answers a request for the main session. Call it for one request at a time. */
-  async answer(request) {
+  /** Handles a default-session request. Callers must serialize calls. */
+  async handle(request) {
     if (request.path.startsWith("/client/v4/")) return this.#restApi(request);
     if (request.path.startsWith("/edgelag/")) return this.#control(request);
 
-    const operation = operationOf(request);
+    const operation = parseOperation(request);
     if (!operation) return this.#current.send(request, CURRENT_LOCATION);
 
     this.operations++;
@@ -91,41 +88,41 @@ export class Stores {
     return this.#read(request, operation);
   }
 
-  /** Passes a request below `/edgelag/` on, and notes what the timelines must repeat. */
+  /** Forwards an `/edgelag/` control request and mirrors advances and resets to the timelines. */
   async #control(request) {
-    const answer = await this.#current.send(request);
-    if (request.method !== "POST" || answer.status !== 200) return answer;
+    const response = await this.#current.send(request);
+    if (request.method !== "POST" || response.status !== 200) return response;
 
     const { pathname, searchParams } = new URL(request.path, "http://localhost");
     if (pathname === "/edgelag/advance") {
       this.#changes.push({ kind: "advance", seconds: Number(searchParams.get("seconds")) });
     }
     if (pathname === "/edgelag/reset") {
-      // The old timelines can still explain their reads.
+      // Leave the old timelines' sessions intact so that earlier reads can still be explained.
       this.#timelines = new Map();
       this.#changes = [];
     }
-    return answer;
+    return response;
   }
 
-  /** Tests use the REST API to prepare and check values, so it is never stale. */
+  /** Serves a REST API request from the current store, since tests use it for setup and checks. */
   async #restApi(request) {
-    const answer = await this.#current.send(request);
-    if (answer.status === 200) {
-      for (const write of restWritesOf(request)) this.#changes.push({ kind: "rest", write });
+    const response = await this.#current.send(request);
+    if (response.status === 200) {
+      for (const write of parseRestWrites(request)) this.#changes.push({ kind: "rest", write });
     }
-    return answer;
+    return response;
   }
 
-  /** The simulated store comes first: if it rejects the write, neither store changes. */
+  /** Writes to both stores. The lagging store goes first, so if it rejects, neither changes. */
   async #write(request, operation) {
     const [key] = operation.keys;
-    const write = writeOf(request, operation.namespace, key);
-    const { timeline, step } = await this.#begin(operation, key);
+    const write = parseWrite(request, operation.namespace, key);
+    const { timeline, step } = await this.#prepare(operation, key);
 
-    // Nobody else reads a key before it exists: its name may be a secret.
+    // Only warm caches on an overwrite. A new key may be a secret that no other user could know.
     if (timeline.hasWritten(key)) {
-      await fillCaches(timeline, operation.namespace, key, step.readers);
+      await warmCaches(timeline, operation.namespace, key, step.readers);
     }
 
     const lagging = await timeline.write(write, step.city);
@@ -138,49 +135,49 @@ export class Stores {
     return current;
   }
 
-  /** The current answer, with a stale value for each key that has one and may have it. */
+  /** Reads from the current store, then substitutes each stale value that `allows` permits. */
   async #read(request, operation) {
     const { kind, keys } = operation;
     const current = await this.#current.send(request, CURRENT_LOCATION);
-    if (!isAnswered(current)) return current;
+    if (!isSuccessfulRead(current)) return current;
 
     const stale = [];
     for (const key of keys) {
-      const { timeline, step } = await this.#begin(operation, key);
-      const answer = await timeline.send(requestFor(request, kind, key), step.city);
-      if (!isAnswered(answer)) return answer;
+      const { timeline, step } = await this.#prepare(operation, key);
+      const response = await timeline.send(requestFor(request, kind, key), step.city);
+      if (!isSuccessfulRead(response)) return response;
 
-      const found = await this.#staleRead({
+      const staleRead = await this.#staleRead({
         request,
         operation,
         key,
         timeline,
         step,
-        answer,
+        response,
         current,
       });
-      if (found) stale.push(found);
+      if (staleRead) stale.push(staleRead);
     }
 
-    // Only now is it certain that the application gets these values.
+    // Record these last, since an error on a later key would have discarded the whole response.
     for (const { read } of stale) this.staleReads.push(read);
     return combine(kind, current, stale);
   }
 
   /**
-   * Compares the `answer` of a timeline with the `current` one. Resolves to null if the application
-   * gets the current value, or else to the `lagging` answer and the `read` for the report.
+   * Checks a timeline's `response` against `current`. Returns null if the application should see
+   * the current value. Otherwise returns the `lagging` response and a `read` record for the report.
    */
-  async #staleRead({ request, operation, key, timeline, step, answer, current }) {
+  async #staleRead({ request, operation, key, timeline, step, response, current }) {
     const { kind, namespace } = operation;
-    const expected = valueIn(current, kind, key);
-    if (isDeepStrictEqual(valueIn(answer, kind, key), expected)) return null;
+    const expected = extractValue(current, kind, key);
+    if (isDeepStrictEqual(extractValue(response, kind, key), expected)) return null;
     if (!this.#allows(step.id)) return null;
 
-    // The two stores have different clocks. A key that has expired in only one is not stale.
+    // The stores' clocks drift apart, so a key expiring in just one of them isn't staleness.
     const expired = await timeline.expiredKeys();
-    const lagging = withoutExpiry({ request, kind, key, lagging: answer, current, expired });
-    const got = valueIn(lagging, kind, key);
+    const lagging = withoutExpiry({ request, kind, key, lagging: response, current, expired });
+    const got = extractValue(lagging, kind, key);
     if (isDeepStrictEqual(got, expected)) return null;
 
     const read = {
@@ -197,13 +194,13 @@ export class Stores {
   }
 
   /**
-   * Brings the timeline of an operation to its start. Resolves to `{ timeline, step }`, with the
-   * step of the schedule.
+   * Catches up the key's timeline and applies the scheduled pause. Returns `{ timeline, step }`,
+   * where `step` comes from `Schedule.next`.
    */
-  async #begin(operation, key) {
+  async #prepare(operation, key) {
     const { kind, namespace } = operation;
     const space = kind === "list" ? `list of ${namespace}` : namespace;
-    const timeline = this.#timelineOf(space, key);
+    const timeline = this.#timelineFor(space, key);
     await this.#catchUp(timeline, operation, key);
 
     const step = this.#schedule.next(space, key);
@@ -211,13 +208,13 @@ export class Stores {
     return { timeline, step };
   }
 
-  #timelineOf(space, key) {
+  #timelineFor(space, key) {
     const name = JSON.stringify([space, key]);
     if (!this.#timelines.has(name)) this.#timelines.set(name, new Timeline(this.#sessions));
     return this.#timelines.get(name);
   }
 
-  /** Repeats what a timeline has not seen: all advances, and the writes that affect an operation. */
+  /** Replays the changes `timeline` has missed: clock advances and writes that affect `key`. */
   async #catchUp(timeline, operation, key) {
     let hasRestWrites = false;
     for (const change of this.#changes.slice(timeline.seen)) {
@@ -227,45 +224,45 @@ export class Stores {
       }
       if (change.origin === timeline || !affects(change.write, operation, key)) continue;
 
-      await repeatWrite(timeline, change.write, change.city);
+      await replayWrite(timeline, change.write, change.city);
       if (change.kind === "rest") hasRestWrites = true;
     }
     timeline.seen = this.#changes.length;
 
-    // Values that prepare a test get time to reach the replicas.
+    // REST writes are test fixtures, so give them time to replicate.
     if (hasRestWrites) await timeline.advance(WRITE_INTERVAL);
   }
 }
 
-/** Reads a key in some cities, so that their caches hold the value that a write will replace. */
-async function fillCaches(timeline, namespace, key, cities) {
+/** Reads `key` from each city so that the old value is cached before an overwrite. */
+async function warmCaches(timeline, namespace, key, cities) {
   const get = { path: `/${encodeURIComponent(key)}`, headers: { "el-namespace": namespace } };
   for (const city of cities) await timeline.send(get, city);
 }
 
-/** Sends a write that has succeeded on one timeline to another, until that accepts it, too. */
-async function repeatWrite(timeline, write, city) {
-  let answer;
-  for (let attempt = 0; attempt < WRITE_ATTEMPTS; attempt++) {
-    answer = await timeline.write(write, city);
-    if (answer.status === 200) return;
+/** Replays an accepted write on `timeline`, retrying transient errors. Throws if it never lands. */
+async function replayWrite(timeline, write, city) {
+  let response;
+  for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt++) {
+    response = await timeline.write(write, city);
+    if (response.status === 200) return;
 
-    if (!isTemporary(answer)) break;
+    if (!isRetryable(response)) break;
   }
 
   throw new Error(
-    `the scenario rejects a write of ${JSON.stringify(write.key)}: ${String(answer.body).trim()}`,
+    `the scenario rejects a write of ${JSON.stringify(write.key)}: ${String(response.body).trim()}`,
   );
 }
 
 /**
- * A function that asks the server why the last read of a timeline was stale. The server does not
- * explain lists.
+ * Returns a callback that fetches the explanation for the timeline's latest read. Returns
+ * `undefined` for lists, which the server can't explain.
  */
-async function explainer(timeline, kind, answer) {
+async function explainer(timeline, kind, response) {
   if (kind === "list") return undefined;
 
-  // The answer to a bulk get has no id.
-  const id = answer.headers["el-id"] ?? (await timeline.ask("log")).at(-1).id;
-  return () => timeline.ask(`why?id=${id}`);
+  // Bulk get responses carry no operation ID, so fall back to the last log entry.
+  const id = response.headers["el-id"] ?? (await timeline.query("log")).at(-1).id;
+  return () => timeline.query(`why?id=${id}`);
 }

@@ -1,17 +1,17 @@
-// The simulated past of one key or one list. Each has a session of its own, so operations on other
-// keys change neither its clock nor its random numbers.
+// Isolates keys from each other. A timeline is the simulated history of one key or list prefix. It
+// runs in its own server session, so other keys can't disturb its clock or random number stream.
 import { Store } from "./http.js";
 
-/** The server ends sessions without a word beyond 256. */
+/** Stays well under 256, the limit above which the server silently evicts sessions. */
 const MAX_SESSIONS = 128;
-/** Workers KV accepts one write per second for each key. */
+/** Seconds between writes to a key. Workers KV allows one write per key per second. */
 export const WRITE_INTERVAL = 1.001;
 
-/** The sessions of a server. A timeline loses its session if many others were used since. */
+/** An LRU cache of server sessions, one per timeline. */
 export class Sessions {
   #url;
   #started = 0;
-  /** The store of each timeline that has one, the least recently used first. */
+  /** Maps timelines to their live sessions, least recently used first. */
   #stores = new Map();
 
   constructor(url) {
@@ -19,8 +19,8 @@ export class Sessions {
   }
 
   /**
-   * The store of a timeline. A new store first gets `steps`: with a manual clock, they restore the
-   * same state.
+   * Returns the store for `timeline`. On a miss, rebuilds it by replaying `steps` in a new session.
+   * The manual clock makes the replay deterministic.
    */
   async open(timeline, steps) {
     let store = this.#stores.get(timeline);
@@ -45,14 +45,14 @@ export class Sessions {
 }
 
 export class Timeline {
-  /** The number of changes of the whole store that it has seen. */
+  /** This timeline's offset into the change log in `Stores`. */
   seen = 0;
   #sessions;
-  /** Everything that has changed its session, as functions of the store. */
+  /** The replay log: one `(store) => ...` callback per action that changed the session. */
   #steps = [];
-  /** For each key, when its last write ended. */
+  /** The time at which each key's last write finished. */
   #written = new Map();
-  /** For each key whose value expires, the earliest time at which it can. */
+  /** The earliest time each key can expire, or Infinity if it has no TTL. */
   #expiries = new Map();
 
   constructor(sessions) {
@@ -67,7 +67,7 @@ export class Timeline {
     return this.#written.has(key);
   }
 
-  /** Sends a request, which enters at `city` if that is given. */
+  /** Sends a request, from `city` if given, and records it for replay. */
   send(request, city) {
     return this.#step((store) => store.send(request, city));
   }
@@ -77,8 +77,8 @@ export class Timeline {
   }
 
   /**
-   * Sends a write of `writeOf` or `restWritesOf`, as soon as its key accepts one. Resolves to the
-   * answer.
+   * Waits out the per-key rate limit, sends the write, and returns the response. The write comes
+   * from `parseWrite` or `parseRestWrites`.
    */
   async write({ key, request, ttl }, city) {
     if (this.#written.has(key)) {
@@ -86,16 +86,16 @@ export class Timeline {
       await this.advance(earliest - (await this.#now()));
     }
 
-    const begun = await this.#now();
-    const answer = await this.send(request, city);
+    const startTime = await this.#now();
+    const response = await this.send(request, city);
     this.#written.set(key, await this.#now());
-    if (answer.status === 200) this.#expiries.set(key, begun + (ttl ?? Infinity));
-    return answer;
+    if (response.status === 200) this.#expiries.set(key, startTime + (ttl ?? Infinity));
+    return response;
   }
 
   /**
-   * The keys whose values may have expired. Pauses and delays move only this clock, so they can
-   * still be current.
+   * Returns the keys that may have expired on this timeline. They can still be live in the current
+   * store, whose clock doesn't include pauses or latency.
    */
   async expiredKeys() {
     const now = await this.#now();
@@ -106,14 +106,14 @@ export class Timeline {
     return expired;
   }
 
-  /** Asks the server about the session, without changing it. */
-  async ask(path) {
+  /** Queries a read-only control endpoint for this timeline's session. */
+  async query(path) {
     const store = await this.#sessions.open(this, this.#steps);
     return store.control("GET", path);
   }
 
   async #now() {
-    return (await this.ask("clock")).now;
+    return (await this.query("clock")).now;
   }
 
   async #step(step) {

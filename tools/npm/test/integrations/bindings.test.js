@@ -1,5 +1,5 @@
-// The bindings of wrangler.toml in workerd. A city keeps a value for 60 seconds, as Cloudflare
-// documents.
+// Tests the wrangler.toml bindings inside workerd. Per Cloudflare's docs, each location caches a
+// value for 60 seconds.
 import { env, exports } from "cloudflare:workers";
 import { staleKV } from "edgelag/vitest";
 import { beforeEach, expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { outcomes } from "./calls.js";
 const { advance, why, reset } = await staleKV({ session: "" });
 beforeEach(reset);
 
-test("the Worker reads an old value from its binding", async () => {
+test("the Worker's binding returns a stale value", async () => {
   const read = async () => (await exports.default.fetch("http://app/ada")).text();
   await env.IN_PARIS.put("ada", "light");
   await advance(5);
@@ -23,6 +23,6 @@ test("the Worker reads an old value from its binding", async () => {
   expect(await read()).toBe("dark");
 });
 
-test("staleKV has the results and errors of a binding", async () => {
+test("staleKV matches a native binding's results and errors", async () => {
   expect(await outcomes((await staleKV()).paris)).toEqual(await outcomes(env.IN_PARIS));
 });

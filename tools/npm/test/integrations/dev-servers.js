@@ -1,5 +1,5 @@
-// The example in the tools for development, where the plugin starts the server. A city keeps a
-// value for 60 seconds, as Cloudflare documents.
+// Runs the example under each dev server, letting the plugin start `edgelag serve`.
+// Per Cloudflare's docs, each location caches a value for 60 seconds.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
@@ -14,8 +14,8 @@ const TOOLS = [
 ];
 
 /**
- * Starts a tool in a process group. `printed(pattern)` waits for a match, and gives its first
- * group.
+ * Starts a dev server in its own process group. `waitForOutput(pattern)` waits until the output
+ * matches and returns the first capture group.
  */
 function start({ name, args, environment = {} }, signal) {
   const child = spawn(`node_modules/.bin/${name}`, args.split(" "), {
@@ -28,22 +28,22 @@ function start({ name, args, environment = {} }, signal) {
     stream.on("data", (text) => (output += text));
   }
 
-  async function printed(pattern) {
+  async function waitForOutput(pattern) {
     while (!pattern.test(output)) {
       await setTimeout(100, null, { signal });
       assert.equal(child.exitCode, null, output);
     }
     return pattern.exec(output)[1];
   }
-  return { printed, kill: () => process.kill(-child.pid, "SIGKILL") };
+  return { waitForOutput, kill: () => process.kill(-child.pid, "SIGKILL") };
 }
 
 for (const tool of TOOLS) {
-  test(`${tool.name} reads an old value`, options, async ({ signal }) => {
-    const { printed, kill } = start(tool, signal);
+  test(`${tool.name} serves a stale value`, options, async ({ signal }) => {
+    const { waitForOutput, kill } = start(tool, signal);
     try {
-      const store = await printed(/operations at (http:[^\s]+)\/edgelag\//);
-      const worker = await printed(/(?:Ready on|Local:) +(http:\/\/[\d.:]+)/);
+      const store = await waitForOutput(/operations at (http:[^\s]+)\/edgelag\//);
+      const worker = await waitForOutput(/(?:Ready on|Local:) +(http:\/\/[\d.:]+)/);
 
       const headers = { "EL-Location": "Paris", "EL-Namespace": "MY_KV_NAMESPACE" };
       const put = (body) => fetch(`${store}/ada`, { method: "PUT", headers, body });
@@ -56,7 +56,7 @@ for (const tool of TOOLS) {
       await read();
       await put("dark");
       assert.equal(await read(), "light");
-      await printed(/stale read of "ada" at NRT/);
+      await waitForOutput(/stale read of "ada" at NRT/);
 
       await advance(61);
       assert.equal(await read(), "dark");
@@ -66,7 +66,7 @@ for (const tool of TOOLS) {
   });
 }
 
-test("getPlatformProxy gives namespaces", options, async (t) => {
+test("getPlatformProxy exposes the namespaces", options, async (t) => {
   const { env, dispose } = await getPlatformProxy({ environment: "stale", persist: false });
   t.after(dispose);
   assert.equal(await env.MY_KV_NAMESPACE.get("ada"), null);

@@ -1,5 +1,5 @@
-// When a store ends, and which failure it explains. The expected values are the promises of the
-// guide.
+// Checks that stores close at the right time and attach explanations to the right test, as
+// documented in the user guide.
 import { staleKV } from "edgelag/vitest";
 import { afterAll, beforeEach, describe, expect, test, vi } from "vitest";
 
@@ -10,49 +10,49 @@ async function readStale({ paris, tokyo }, key) {
 }
 
 const shared = await staleKV();
-let own;
+let testStore;
 
-test("a test uses its own store and a shared one", async () => {
-  own = await staleKV();
+test("a per-test store is isolated from a shared store", async () => {
+  testStore = await staleKV();
   await shared.paris.put("key", "shared");
-  expect(await own.paris.get("key")).toBe(null);
+  expect(await testStore.paris.get("key")).toBe(null);
 });
 
-test("only its own store has ended", async () => {
-  await expect(own.paris.get("key")).rejects.toThrow("has ended");
+test("only the per-test store closes after the test", async () => {
+  await expect(testStore.paris.get("key")).rejects.toThrow("has ended");
   expect(await shared.paris.get("key")).toBe("shared");
 });
 
-describe("a store of beforeEach", () => {
+describe("a store created in beforeEach", () => {
   beforeEach(async () => {
-    own = await staleKV();
+    testStore = await staleKV();
   });
 
-  test("works with fake timers and a replaced fetch", async ({ onTestFinished }) => {
+  test("works with fake timers and a stubbed fetch", async ({ onTestFinished }) => {
     vi.useFakeTimers();
     vi.stubGlobal("fetch", () => expect.unreachable());
     onTestFinished(() => {
       vi.useRealTimers();
       vi.unstubAllGlobals();
     });
-    expect(await readStale(own, "key")).toBe(null);
+    expect(await readStale(testStore, "key")).toBe(null);
   });
 });
 
 describe("concurrent tests", () => {
-  let hasWritten;
-  const written = new Promise((resolve) => (hasWritten = resolve));
+  let signalWritten;
+  const written = new Promise((resolve) => (signalWritten = resolve));
 
-  test.concurrent("keep their store when another one ends", async () => {
+  test.concurrent("keep their store when another test finishes", async () => {
     await shared.log();
     const { paris } = await staleKV();
     await paris.put("key", "kept");
-    hasWritten();
+    signalWritten();
     await new Promise((resolve) => setTimeout(resolve, 300));
     expect(await paris.get("key")).toBe("kept");
   });
 
-  test.concurrent("end first", () => written);
+  test.concurrent("finish first", () => written);
 });
 
 describe("failures", () => {
@@ -63,9 +63,9 @@ describe("failures", () => {
 
   for (const key of ["a", "b"]) {
     test.concurrent.fails(
-      `get the explanation of their own read of ${key}`,
+      `explain their own stale read of ${key}`,
       async ({ onTestFinished, task }) => {
-        // These hooks run in reverse order.
+        // Hooks run in reverse order, so this one sees the explanation that staleKV appends.
         onTestFinished(() => {
           messages[key] = task.result.errors[0].message;
         });

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Installs the packed package beside Cloudflare's tools, and runs the example with each of them. The
-# versions are those in the guide for the Node.js in PATH. They take about 1 GB.
+# Installs the npm tarballs alongside Cloudflare's tools (about 1 GB) and runs the example under
+# each tool. Uses the versions that the guide lists for the Node.js release in PATH.
 #
-# usage: run.sh PROGRAM [FOLDER]      FOLDER keeps the installation for further runs
+# usage: run.sh BINARY [DIR]      pass DIR to reuse the installation across runs
 set -euo pipefail
 here=$(realpath "$(dirname "$0")")
-temporary=$(mktemp -d)
-trap 'rm -rf "$temporary"' EXIT
-folder=${2:-$temporary/project}
-"$here/../../scripts/pack.js" "$temporary" "$1"
-mkdir -p "$folder"
-cd "$folder"
+tmp_dir=$(mktemp -d)
+trap 'rm -rf "$tmp_dir"' EXIT
+work_dir=${2:-$tmp_dir/project}
+"$here/../../scripts/pack.js" "$tmp_dir" "$1"
+mkdir -p "$work_dir"
+cd "$work_dir"
 
 if [[ $(node --version) == v20.* ]]; then
   pool=@cloudflare/vitest-pool-workers
@@ -25,12 +25,12 @@ export CI=1 NO_COLOR=1 WRANGLER_SEND_METRICS=false
 echo '{ "type": "module", "private": true }' >package.json
 rm -rf node_modules/{,@}edgelag node_modules/.vite package-lock.json vite{,st}.config.js
 npm install -D --prefer-offline --no-audit --no-fund \
-  "$temporary"/*.tgz "${tools[@]}" vite@8.4.6 typescript@7.1.2
+  "$tmp_dir"/*.tgz "${tools[@]}" vite@8.4.6 typescript@7.1.2
 
 example=$here/../../examples/preferences
 cp "$example"/{worker.js,wrangler.toml,preferences.test.js} "$here"/*.[jt]s "$here/../calls.js" .
 
-# On a busy machine, an explanation takes longer than Vitest's default limits.
+# Runs Vitest with longer timeouts. Explaining a stale read can exceed the defaults under load.
 vitest() {
   npx vitest run --testTimeout 300000 --hookTimeout 300000 "$@"
 }

@@ -1,4 +1,4 @@
-// The declarations fit those that `wrangler types` generates.
+// Checks that our type declarations are compatible with the output of `wrangler types`.
 import { startServer } from "edgelag";
 import { staleKV } from "edgelag/vitest";
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Hits of libcachesim on traces, for independent.rs in this folder.
+"""Replays traces through libcachesim, the reference implementation for independent.rs.
 
-Reads lines from stdin: `trace` begins a trace, whose requests follow as `object size`;
-`cache POLICY LIMIT` answers with a line of 0 (miss) and 1 (hit), one for each request of that
-trace.
+Reads commands from stdin. `trace` starts a new trace, followed by one `object size` line per
+request. `cache POLICY LIMIT` replays that trace and prints a line with one digit per request: 0 for
+a miss, 1 for a hit.
 """
 
 import sys
@@ -21,23 +21,23 @@ POLICIES = {
 
 def hits(policy, limit, requests):
     cache = POLICIES[policy](limit, hashpower=14)
-    answers = []
-    for at, (key, size) in enumerate(requests):
-        request = libcachesim.Request(obj_id=key, obj_size=size, clock_time=at)
-        answers.append("1" if cache.get(request) else "0")
-    return "".join(answers)
+    outcomes = []
+    for index, (key, size) in enumerate(requests):
+        request = libcachesim.Request(obj_id=key, obj_size=size, clock_time=index)
+        outcomes.append("1" if cache.get(request) else "0")
+    return "".join(outcomes)
 
 
 def main():
     requests = []
     for line in sys.stdin:
-        words = line.split()
-        if words[0] == "trace":
+        fields = line.split()
+        if fields[0] == "trace":
             requests = []
-        elif words[0] == "cache":
-            print(hits(words[1], int(words[2]), requests), flush=True)
+        elif fields[0] == "cache":
+            print(hits(fields[1], int(fields[2]), requests), flush=True)
         else:
-            requests.append((int(words[0]), int(words[1])))
+            requests.append((int(fields[0]), int(fields[1])))
 
 
 main()

@@ -1,4 +1,4 @@
-// The first surprise: the player changes their picture, and Tokyo still has the old one.
+// Opens with a stale read: the player changes their picture, but Tokyo sees the old one.
 
 import { counted } from "../../common/format.js";
 import { askParis, map, markCities, showPicture } from "../map.js";
@@ -6,7 +6,7 @@ import { animate } from "../motion.js";
 import { go, lead, nextButton, offer, player, say } from "../stage.js";
 import { CACHES, PARIS, TOKYO, answerAt, cityName } from "../trial.js";
 
-/** The time of the player's first question, in seconds after the change. */
+/** Time of the player's first read, in seconds after the write. */
 const FIRST_QUESTION = 1;
 
 export function playChange() {
@@ -32,10 +32,10 @@ export function playAsk() {
   markCities("named", [TOKYO]);
   lead(map.cities[TOKYO]);
 
-  // By city, the times of the player's questions.
-  const asked = new Map();
-  // The clock waits for the first question, so that a class can discuss it. Then it runs in real
-  // seconds.
+  // Maps each city to the times at which the player queried it.
+  const readsByCity = new Map();
+  // Don't start the clock until the first read, so a class has time to discuss. After that, it runs
+  // in real time.
   let startMs = null;
 
   map.onCity = async (city) => {
@@ -47,13 +47,13 @@ export function playAsk() {
     const isFirst = startMs === null;
     startMs ??= performance.now();
     const time = FIRST_QUESTION + (performance.now() - startMs) / 1000;
-    if (!asked.has(city)) asked.set(city, []);
-    asked.get(city).push(time);
+    if (!readsByCity.has(city)) readsByCity.set(city, []);
+    readsByCity.get(city).push(time);
 
-    const { picture, source } = answerAt(city, time, asked.get(city));
+    const { picture, source } = answerAt(city, time, readsByCity.get(city));
     if (source === "paris") await animate(() => askParis(city, picture, 1));
 
-    showAskedCities(asked, time);
+    showQueriedCities(readsByCity, time);
     markCities("named", [city]);
     const sees = picture === "cat" ? "still sees the cat!" : "sees the dog.";
     const when = `${counted(Math.round(time), "second")} later`;
@@ -62,16 +62,16 @@ export function playAsk() {
   };
 }
 
-/** Cities that were asked earlier move on too, so that the map shows one moment. */
-function showAskedCities(asked, time) {
-  for (const [city, times] of asked) showPicture(city, answerAt(city, time, times).picture);
+/** Updates every queried city to `time` for a consistent snapshot, and highlights others to try. */
+function showQueriedCities(readsByCity, time) {
+  for (const [city, times] of readsByCity) showPicture(city, answerAt(city, time, times).picture);
 
-  const suggested = [TOKYO, ...citiesWithOldestCopies(2)];
-  const notAsked = suggested.filter((city) => !asked.has(city));
-  markCities("call", notAsked);
+  const suggestions = [TOKYO, ...citiesWithOldestCopies(2)];
+  const untriedCities = suggestions.filter((city) => !readsByCity.has(city));
+  markCities("call", untriedCities);
 }
 
-/** The cities that get the dog first. With them the player finds both pictures. */
+/** Returns the cities whose copies expire first. Suggesting them helps the player find a dog. */
 function citiesWithOldestCopies(count) {
   const storedAt = (city) => answerAt(city, 0).copy.storedAt;
   return CACHES.toSorted((a, b) => storedAt(a) - storedAt(b)).slice(0, count);

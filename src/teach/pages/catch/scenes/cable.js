@@ -1,6 +1,6 @@
-// The player cuts a cable, and changes the picture.
+// The network partition scene: the player cuts a cable and then changes their picture.
 //
-// Cities ask Paris for every read here, so the cut is the only cause of an old answer.
+// The TTL is 0 here, so every read goes to Paris and only the partition can cause a stale read.
 
 import { byId, h } from "../../common/dom.js";
 import { crossesLine } from "../geometry.js";
@@ -19,17 +19,17 @@ import { button, lead, offer, say } from "../stage.js";
 import { CACHES, PARIS, LOCATIONS, TOKYO, cityName, nextAnswer } from "../trial.js";
 import { offerChoice } from "./choice.js";
 
-/** The city whose cable the hint crosses. */
+/** The city whose cable the swipe hint suggests cutting. */
 export const SUGGESTED_CUT = TOKYO;
 
-/** From the middle of the hint to its ends, in pixels. */
+/** Base offset from the cut point to the swipe hint's endpoints, in pixels. */
 const HINT_REACH = { x: 12, y: 24 };
 
-/** The trail of a finger shows this many of its latest positions. */
+/** Number of recent pointer positions drawn in the swipe trail. */
 const TRAIL_POINTS = 12;
 
-/** Seconds on the screen for a second of the trial, while cities ask for the first time. */
-const ASKING_PACE = 0.6;
+/** Wall-clock seconds per simulated second when animating each city's first read. */
+const FIRST_READ_TIME_SCALE = 0.6;
 
 export function playCable(scene) {
   for (const city of Object.keys(LOCATIONS)) showPicture(city, "cat");
@@ -43,8 +43,8 @@ export function playCable(scene) {
     say(`${cityName(city)} is cut off!`, "Now change your picture.");
 
     const change = () => changeDuringCut(scene, city);
-    map.onCity = (tapped) => {
-      if (tapped === PARIS) change();
+    map.onCity = (tappedCity) => {
+      if (tappedCity === PARIS) change();
     };
     offer(button("next", "Change it", change));
   }
@@ -55,7 +55,7 @@ export function playCable(scene) {
   lead(byId(`cut-${SUGGESTED_CUT}`));
 }
 
-/** An invisible button on a cable, for keyboards and for those who tap. */
+/** Creates an invisible button that lets the player cut a cable by keyboard or tap. */
 function cutterButton(city, cutCable) {
   return h("button", {
     class: "cutter",
@@ -78,7 +78,7 @@ function layOutCutters() {
 }
 
 function listenForSwipes(scene, cutCable) {
-  // The positions of the pointer while it is down.
+  // Pointer positions in the current drag. Empty between drags.
   let trail = [];
 
   function extendTrail(event) {
@@ -88,8 +88,8 @@ function listenForSwipes(scene, cutCable) {
     trail.push(to);
     showSwipe(trail.slice(-TRAIL_POINTS));
 
-    const crossed = CACHES.find((city) => crossesLine(from, to, map.cables[city].points));
-    if (crossed) cutCable(crossed);
+    const crossedCity = CACHES.find((city) => crossesLine(from, to, map.cables[city].points));
+    if (crossedCity) cutCable(crossedCity);
   }
 
   function endTrail() {
@@ -116,7 +116,7 @@ async function changeDuringCut(scene, cutCity) {
   showPicture(PARIS, "dog");
   say("Readers arrive. Each city asks Paris.");
 
-  // No city may answer before Paris has, so none shows its cat any longer.
+  // Every read blocks until Paris responds, so replace the cats with hourglasses.
   for (const city of CACHES) showPicture(city, "wait");
   await animate(() => Promise.all(CACHES.map((city) => showFirstRead(city, cutCity))));
 
@@ -128,9 +128,9 @@ async function changeDuringCut(scene, cutCity) {
 }
 
 async function showFirstRead(city, cutCity) {
-  // The policy changes neither the time of a read nor the answers of other cities.
+  // Either policy works here, since it doesn't affect read times or other cities' responses.
   const { time, picture } = nextAnswer(city, { city: cutCity, policy: "refuse" }, 0);
-  await pause(time * ASKING_PACE);
+  await pause(time * FIRST_READ_TIME_SCALE);
   await askParis(city, picture, 1.8);
   if (city !== cutCity) showPicture(city, picture);
 }

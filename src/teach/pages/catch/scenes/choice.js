@@ -1,6 +1,6 @@
-// The second half of the scene with the cut: an old answer, or none.
+// The second half of the partition scene: the player chooses between stale reads and failed reads.
 //
-// Both policies play the same reads, so neither looks better by luck.
+// Both policies replay the same reads, so sampling noise can't favor either one.
 
 import { byId, h } from "../../common/dom.js";
 import { counted } from "../../common/format.js";
@@ -14,22 +14,22 @@ export const POLICIES = {
   refuse: { label: "Refuse", picture: "none", complaint: "“It is down!”" },
 };
 
-/** Angry faces stand in rings around a city. Radii are in widths of the city. */
+/** Layout of the rings of angry faces around a city. Radii are multiples of its marker's width. */
 const FACES_PER_RING = 9;
 const FIRST_RING_RADIUS = 0.95;
 const RING_DISTANCE = 0.4;
 
-/** Pixels between the middle of a face and the edge of the screen. */
+/** Minimum distance from a face's center to the screen edge, in pixels. */
 const FACE_MARGIN = 12;
 
 export function offerChoice(scene, city) {
-  const tried = new Set();
+  const triedPolicies = new Set();
   let angryCount = 0;
 
   async function choose(policy) {
     const outage = { city, policy };
     player.outage = outage;
-    tried.add(policy);
+    triedPolicies.add(policy);
 
     for (const other of Object.keys(POLICIES)) {
       byId(other).setAttribute("aria-pressed", other === policy);
@@ -48,7 +48,7 @@ export function offerChoice(scene, city) {
       }),
     );
 
-    if (tried.size === Object.keys(POLICIES).length) stateTheorem();
+    if (triedPolicies.size === Object.keys(POLICIES).length) stateTheorem();
     else byId("sub").append(" Now try the other.");
   }
 
@@ -66,7 +66,7 @@ function policyButton(policy, choose) {
   return element;
 }
 
-/** Shows what each city answers during the cut. That is the same for all its reads. */
+/** Shows each city's response during the partition. It never varies, so one read is enough. */
 export function showOutage(outage) {
   showPicture(PARIS, "dog");
   for (const city of CACHES) showPicture(city, nextAnswer(city, outage, 0).picture);
@@ -83,42 +83,42 @@ function showCounts(counts, time) {
   byId("extra").replaceChildren(figure);
 }
 
-function countItem(picture, count, word) {
-  return h("li", { class: count === 0 && "zero" }, glyph(picture), `${count} ${word}`);
+function countItem(picture, count, label) {
+  return h("li", { class: count === 0 && "zero" }, glyph(picture), `${count} ${label}`);
 }
 
-/** One face for each read that got the cat or nothing. */
+/** Adds angry faces until there are `count`, one per stale or failed read. */
 function showAngryFaces({ city, policy }, count) {
-  const shown = document.querySelectorAll(".angry").length;
-  for (const point of pointsAround(city, count).slice(shown)) {
+  const existingCount = document.querySelectorAll(".angry").length;
+  for (const point of pointsAround(city, count).slice(existingCount)) {
     const face = h("span", { class: `angry ${policy}` }, glyph("angry"));
     place(face, point);
     byId("crowd").append(face);
   }
 }
 
-/** The first `count` points in the rings around a city that are on the screen. */
+/** Returns `count` positions in rings around `city`, skipping any past the left or right edge. */
 function pointsAround(city, count) {
   const [cityX, cityY] = map.at[city];
   const cityWidth = map.cities[city].offsetWidth;
-  const rightEnd = Math.max(byId("stage").clientWidth - FACE_MARGIN, FACE_MARGIN + cityWidth);
+  const maxX = Math.max(byId("stage").clientWidth - FACE_MARGIN, FACE_MARGIN + cityWidth);
 
   const points = [];
   for (let index = 0; points.length < count; index += 1) {
     const ring = Math.floor(index / FACES_PER_RING);
     const radius = cityWidth * (FIRST_RING_RADIUS + ring * RING_DISTANCE);
-    // Each ring is turned by half a slot, and begins below the city.
+    // Start below the city, and stagger successive rings by half a slot.
     const angle = Math.PI / 2 + (2 * Math.PI * (index + ring / 2)) / FACES_PER_RING;
 
     const x = cityX + radius * Math.cos(angle);
-    if (x >= FACE_MARGIN && x <= rightEnd) points.push([x, cityY + radius * Math.sin(angle)]);
+    if (x >= FACE_MARGIN && x <= maxX) points.push([x, cityY + radius * Math.sin(angle)]);
   }
   return points;
 }
 
 /**
- * Gilbert and Lynch, 2002. The theorem is about promises, and about writes too: a system that stops
- * changes during a cut, or lets readers wait, does not serve every request.
+ * Presents the CAP theorem (Gilbert and Lynch, 2002). The wording is deliberate: CAP is about
+ * guarantees, and blocking either writes or reads during a partition gives up availability.
  */
 function stateTheorem() {
   say(

@@ -1,27 +1,27 @@
-// The drawings of a class on one picture. The teacher pastes their links; the address of the page
-// then keeps them.
+// Overlays a whole class's predictions on one chart. The teacher pastes in the students' share
+// links, and the page saves the drawings in its URL.
 
 import { byId, h } from "../../common/dom.js";
 import { counted } from "../../common/format.js";
 import { Chart, describeChart } from "../chart.js";
-import { drawingOf, eachSecond, pointsOf, trueLine } from "../drawing.js";
+import { decodeDrawing, eachSecond, pointsOf, trueLine } from "../drawing.js";
 import { button, go, lead, offer, quietButton, say } from "../stage.js";
 import { MINUTE } from "../trial.js";
 
-/** More lines would merge into a surface. */
-const MOST_DRAWINGS = 60;
+/** Beyond this many drawings, the curves blur together. */
+const MAX_DRAWINGS = 60;
 
-/** Chats and forms may encode the `#` and the `/` of a link. */
+/** Matches a share link, even if a chat app or form has percent-encoded its `#` and `/`. */
 const LINK_PATTERN = /(?:#|%23)change(?:\/|%2F)([\w-]+)/gi;
 
-/** The codes that were pasted last: the teacher can visit other scenes, and return. */
+/** The most recently pasted codes, kept so the teacher can leave the scene and come back. */
 let classCodes = [];
 
 export function playClass(scene) {
   let chart = null;
   let isRevealed = false;
 
-  if (scene.data) classCodes = scene.data.split(",").filter(drawingOf);
+  if (scene.data) classCodes = scene.data.split(",").filter(decodeDrawing);
   const field = h("textarea", {
     id: "links",
     rows: 2,
@@ -31,13 +31,13 @@ export function playClass(scene) {
   field.value = classCodes.map((code) => `#change/${code}\n`).join("");
 
   function show() {
-    classCodes = codesIn(field.value);
-    const codes = classCodes.slice(0, MOST_DRAWINGS);
+    classCodes = extractCodes(field.value);
+    const codes = classCodes.slice(0, MAX_DRAWINGS);
     history.replaceState(null, "", codes.length > 0 ? `#class/${codes.join(",")}` : "#class");
 
-    const drawings = codes.map(drawingOf);
+    const drawings = codes.map(decodeDrawing);
     paintClass(chart, drawings, isRevealed);
-    sayAboutClass(drawings, isRevealed);
+    showClassSummary(drawings, isRevealed);
     byId("truth").textContent = isRevealed ? "Hide the answer" : "Show the answer";
   }
 
@@ -59,11 +59,11 @@ export function playClass(scene) {
   });
 }
 
-/** The different codes in any text with links, such as a chat or a column of a form. */
-function codesIn(text) {
+/** Extracts the unique, valid drawing codes from text such as a chat log or form responses. */
+function extractCodes(text) {
   const codes = new Set();
   for (const [, code] of text.matchAll(LINK_PATTERN)) {
-    if (drawingOf(code)) codes.add(code);
+    if (decodeDrawing(code)) codes.add(code);
   }
   return [...codes];
 }
@@ -74,7 +74,7 @@ function median(values) {
   return (sorted[Math.floor(middle)] + sorted[Math.ceil(middle)]) / 2;
 }
 
-function sayAboutClass(drawings, isRevealed) {
+function showClassSummary(drawings, isRevealed) {
   let headline = counted(drawings.length, "drawing");
   describeChart(`${headline} of the share of dogs over two minutes`);
   if (classCodes.length > drawings.length) {

@@ -1,20 +1,20 @@
-// The player draws a prediction, with a pointer or with seven sliders, the knots.
+// Lets the player draw a prediction, either freehand or with seven keyboard sliders ("knots").
 
 import { byId, h } from "../../common/dom.js";
 import { Chart, describeChart } from "../chart.js";
 import { SPAN, drawingThrough, eachSecond, withoutGaps } from "../drawing.js";
 import { interpolate } from "../geometry.js";
-import { eachFrame, isMotionWanted } from "../motion.js";
+import { eachFrame, shouldAnimate } from "../motion.js";
 import { sendDrawing } from "../share.js";
 import { lead, nextButton, offer, player, quietButton, say } from "../stage.js";
 
-/** Seconds between two knots. */
-const KNOT_DISTANCE = 20;
+/** Knot spacing on the time axis, in seconds. */
+const KNOT_SPACING = 20;
 
-/** A stroke over fewer seconds is a slip of the finger. */
-const SHORTEST_STROKE = 12;
+/** A first stroke that spans fewer chart seconds than this is discarded as accidental. */
+const MIN_STROKE_SECONDS = 12;
 
-/** The hint: how long one repetition takes, and how many seconds of the chart it covers. */
+/** The hint animation's loop period and its extent on the time axis. */
 const HINT_PERIOD_MS = 2800;
 const HINT_SECONDS = 36;
 
@@ -46,24 +46,24 @@ export function playDraw(scene) {
   });
   lead(pad.knots[0]);
 
-  // The hint moves until there is a drawing.
+  // Loop the hint until the player has drawn something.
   eachFrame(() => {
     if (!pad.drawing) pad.paint();
-    return isMotionWanted() && !pad.isComplete;
+    return shouldAnimate() && !pad.isComplete;
   });
 }
 
 class DrawingPad {
   constructor() {
     this.chart = null;
-    /** During the first stroke, some seconds are null. */
+    /** The prediction so far. Undrawn entries are null until the first stroke ends. */
     this.drawing = null;
     this.isComplete = false;
-    /** `{ time, share }` of the pointer while it is down. */
+    /** The pointer's last `{ time, fraction }` during a stroke, or null between strokes. */
     this.pen = null;
 
     this.knots = [];
-    for (let time = 0; time <= SPAN; time += KNOT_DISTANCE) this.knots.push(knotSlider(time));
+    for (let time = 0; time <= SPAN; time += KNOT_SPACING) this.knots.push(knotSlider(time));
   }
 
   paint() {
@@ -73,7 +73,7 @@ class DrawingPad {
     if (drawing) chart.line(drawing);
 
     const focused = this.knots.indexOf(document.activeElement);
-    if (focused >= 0) paintKnot(chart, focused * KNOT_DISTANCE, this.knots[focused].value);
+    if (focused >= 0) paintKnot(chart, focused * KNOT_SPACING, this.knots[focused].value);
     else if (!drawing) paintHint(chart);
   }
 
@@ -81,7 +81,7 @@ class DrawingPad {
     this.accept(drawingThrough(this.knots.map((knot) => knot.value / 100)));
   }
 
-  /** A fast pointer skips seconds, so this draws a straight line from its last position. */
+  /** Extends the stroke to the pointer, interpolating over any seconds that a fast drag skipped. */
   drawTo(event) {
     const to = this.chart.valuesAt(event);
     const from = this.pen ?? to;
@@ -90,10 +90,10 @@ class DrawingPad {
 
     const direction = Math.sign(to.time - from.time);
     for (let time = from.time; time !== to.time; time += direction) {
-      const part = (time - from.time) / (to.time - from.time);
-      this.drawing[time] = interpolate(from.share, to.share, part);
+      const progress = (time - from.time) / (to.time - from.time);
+      this.drawing[time] = interpolate(from.fraction, to.fraction, progress);
     }
-    this.drawing[to.time] = to.share;
+    this.drawing[to.time] = to.fraction;
     this.paint();
   }
 
@@ -101,8 +101,8 @@ class DrawingPad {
     if (!this.pen) return;
     this.pen = null;
 
-    const drawnSeconds = this.drawing.filter((share) => share !== null).length;
-    if (drawnSeconds >= SHORTEST_STROKE) {
+    const drawnSeconds = this.drawing.filter((fraction) => fraction !== null).length;
+    if (drawnSeconds >= MIN_STROKE_SECONDS) {
       this.accept(withoutGaps(this.drawing));
       return;
     }
@@ -114,7 +114,7 @@ class DrawingPad {
     this.drawing = drawing;
     player.drawing = drawing;
     for (const [index, knot] of this.knots.entries()) {
-      knot.value = 100 * drawing[index * KNOT_DISTANCE];
+      knot.value = 100 * drawing[index * KNOT_SPACING];
     }
 
     if (!this.isComplete) {
@@ -135,27 +135,27 @@ function knotSlider(time) {
   });
 }
 
-/** The knots are invisible; this shows the knot that has the focus, with its label. */
+/** Draws a handle and label for the focused knot, since the slider itself is invisible. */
 function paintKnot(chart, time, percentage) {
-  const share = percentage / 100;
-  chart.dot(time, share, 14, "ink");
-  chart.dot(time, share, 10, "sea");
+  const fraction = percentage / 100;
+  chart.dot(time, fraction, 14, "ink");
+  chart.dot(time, fraction, 10, "sea");
 
-  // The label points to the middle of the chart, where it has room.
-  const words = `${percentage}% after ${time} s ↑↓`;
-  const y = chart.y(share) + (share > 0.9 ? 22 : -18);
-  if (time >= SPAN / 2) chart.text(words, chart.x(time) - 20, y, "right", "ink");
-  else chart.text(words, chart.x(time) + 20, y, "left", "ink");
+  // Put the label on the side facing the center so it isn't clipped.
+  const label = `${percentage}% after ${time} s ↑↓`;
+  const y = chart.y(fraction) + (fraction > 0.9 ? 22 : -18);
+  if (time >= SPAN / 2) chart.text(label, chart.x(time) - 20, y, "right", "ink");
+  else chart.text(label, chart.x(time) + 20, y, "left", "ink");
 }
 
-/** A stroke that shows how to draw. It is a wave, so that it suggests no answer. */
+/** Draws a demo stroke, using a sine wave so it doesn't bias the player's guess. */
 function paintHint(chart) {
-  // The stroke rests for a moment at its end.
+  // Finish early in each loop so the stroke pauses before restarting.
   const phase = (performance.now() / HINT_PERIOD_MS) % 1;
-  const part = isMotionWanted() ? Math.min(1, 1.3 * phase) : 0.7;
+  const progress = shouldAnimate() ? Math.min(1, 1.3 * phase) : 0.7;
 
   const wave = eachSecond((time) => 0.18 + 0.1 * Math.sin(time / 7.5));
-  const shares = wave.slice(0, 1 + HINT_SECONDS * part);
-  chart.line(shares, { width: 4, opacity: 0.75 });
-  chart.dot(shares.length - 1, shares.at(-1), 12, "ink");
+  const fractions = wave.slice(0, 1 + HINT_SECONDS * progress);
+  chart.line(fractions, { width: 4, opacity: 0.75 });
+  chart.dot(fractions.length - 1, fractions.at(-1), 12, "ink");
 }

@@ -1,4 +1,4 @@
-// The last scene: the words of engineers, the lessons about caches, and edgelag.
+// The closing scene recaps the technical terms and points to the cache lessons and edgelag.
 
 import { byId } from "../../common/dom.js";
 import { CACHE_LESSONS, HAS_PLAYGROUND, lessonItem } from "../links.js";

@@ -1,4 +1,5 @@
-// The cable works again. The city gets the dog with its next read, and both policies get a name.
+// The recovery scene: the partition heals, the isolated city catches up on its next read, and the
+// player learns each policy's consistency model.
 
 import { byId, h } from "../../common/dom.js";
 import { askParis, map, markCities, showPicture } from "../map.js";
@@ -9,7 +10,7 @@ import { SUGGESTED_CUT } from "./cable.js";
 import { POLICIES, showOutage } from "./choice.js";
 
 export function playHeal() {
-  // Opened by its address, the scene has no cut to continue.
+  // Fall back to a default outage if the player linked straight to this scene.
   const outage = player.outage ?? { city: SUGGESTED_CUT, policy: "answer" };
   const name = cityName(outage.city);
 
@@ -42,13 +43,13 @@ async function recover(outage) {
 }
 
 function policyNames(city) {
-  const old = countAnswers({ city, policy: "answer" }).cat;
-  const refused = countAnswers({ city, policy: "refuse" }).none;
+  const staleReads = countAnswers({ city, policy: "answer" }).cat;
+  const failedReads = countAnswers({ city, policy: "refuse" }).none;
   return h(
     "ul",
     { id: "names" },
-    policyName("answer", `${old} old, none refused.`, "Eventually consistent"),
-    policyName("refuse", `none old, ${refused} refused.`, "Strongly consistent"),
+    policyName("answer", `${staleReads} old, none refused.`, "Eventually consistent"),
+    policyName("refuse", `none old, ${failedReads} refused.`, "Strongly consistent"),
   );
 }
 

@@ -1,4 +1,4 @@
-// The player moves the TTL: fewer cats, more readers who wait.
+// The TTL trade-off scene: a shorter TTL means fewer stale reads but more cache misses.
 
 import { counted } from "../../common/format.js";
 import { Chart, describeChart } from "../chart.js";
@@ -10,7 +10,7 @@ import { simulation } from "../simulation.js";
 import { addTtlSlider } from "../slider.js";
 import { glyph, nextButton, offer, player, say } from "../stage.js";
 
-/** Each goal excludes one end of the slider. */
+/** The freshness target rules out long TTLs, and the miss ratio target rules out short ones. */
 const GOAL_SECONDS = 20;
 const GOAL_READS_PER_FETCH = 10;
 
@@ -28,7 +28,7 @@ const KEEP_GOALS = [
 export function playKeep(scene) {
   let readers = null;
 
-  function askAgain() {
+  function refreshReaders() {
     readers.ask(player.ttl);
     readers.seat();
     stopMotion();
@@ -44,12 +44,12 @@ export function playKeep(scene) {
     readers.seat();
     paintKeep(readers);
   });
-  scene.listen(window, "simulated", askAgain);
+  scene.listen(window, "simulated", refreshReaders);
 
   offer(nextButton("What if they always ask?", "cable"));
   addTtlSlider(KEEP_GOALS, (ttl) => {
-    sayEffectOf(ttl);
-    askAgain();
+    describeTtlEffect(ttl);
+    refreshReaders();
     simulation.follow();
   });
 }
@@ -70,13 +70,13 @@ function paintKeep(readers) {
   chart.line(trueLine(player.ttl));
 }
 
-function sayEffectOf(ttl) {
+function describeTtlEffect(ttl) {
   let headline = `Everyone sees the dog after ${counted(ttl, "second")}.`;
-  let price = `About 1 reader in ${readsPerFetch(ttl)} waits for Paris.`;
+  let cost = `About 1 reader in ${readsPerFetch(ttl)} waits for Paris.`;
   if (ttl === 0) {
     headline = "Nobody sees the cat.";
-    price = "Everybody waits for the dog from Paris.";
+    cost = "Everybody waits for the dog from Paris.";
   }
-  say(headline, glyph("wait"), ` ${price}`);
-  describeChart(`${headline} ${price}`);
+  say(headline, glyph("wait"), ` ${cost}`);
+  describeChart(`${headline} ${cost}`);
 }

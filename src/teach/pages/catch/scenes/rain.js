@@ -1,4 +1,4 @@
-// A thousand readers fall on the drawing, and sort themselves into the true line.
+// Reveals the result: 1,000 readers rain onto the prediction and settle into the true curve.
 
 import { Chart, READERS, TRUE_LINE_STYLE, describeChart } from "../chart.js";
 import { SPAN, eachSecond, pointsOf, trueLine } from "../drawing.js";
@@ -10,13 +10,13 @@ import { sendDrawing } from "../share.js";
 import { nextButton, offer, player, quietButton, say } from "../stage.js";
 import { MINUTE } from "../trial.js";
 
-/** Seconds: until the last reader starts, of one fall, and for drawing the true line. */
+/** Durations for releasing all readers, dropping one reader, and tracing the true curve. */
 const SHOWER_SECONDS = 6.5;
 const FALL_SECONDS = 0.42;
 const REVEAL_SECONDS = 1.1;
 const ALL_LANDED = SHOWER_SECONDS + FALL_SECONDS;
 
-/** Seconds in which the cats and dogs of the drawing fade. */
+/** Fade-out time for the cats and dogs that preview the player's prediction. */
 const FADE_SECONDS = 1.2;
 
 export async function playRain(scene) {
@@ -29,12 +29,12 @@ export async function playRain(scene) {
   const rain = new Rain();
   scene.onLayout(() => rain.layOut());
   await animate(() => elapse(ALL_LANDED + REVEAL_SECONDS, (clock) => rain.advanceTo(clock)));
-  showPoints();
+  showScore();
 }
 
 class Rain {
   constructor() {
-    /** Seconds since the scene began. */
+    /** Seconds since the scene started. */
     this.clock = 0;
     this.chart = null;
     this.readers = null;
@@ -50,7 +50,7 @@ class Rain {
   advanceTo(clock) {
     const elapsed = clock - this.clock;
     this.clock = clock;
-    this.readers.seat(this.landedCount(), landingShare);
+    this.readers.seat(this.landedCount(), landingHeight);
     this.readers.move(elapsed);
     this.paint();
   }
@@ -69,15 +69,15 @@ class Rain {
     this.paintLines();
   }
 
-  /** Readers are gray dots until they land: nobody knows yet what they see. */
+  /** Draws falling readers as gray dots, hiding their results until they land. */
   paintFalling() {
     const { chart, clock } = this;
     for (let index = this.landedCount(); index < readersStartedBy(clock); index += 1) {
       const reader = this.readers.all[index];
       const start = SHOWER_SECONDS * Math.sqrt((index + 1) / READERS);
-      const part = clamp((clock - start) / FALL_SECONDS, 0, 1);
-      const share = interpolate(1, landingShare(reader), part ** 2);
-      chart.dot(chart.timeOf(reader.column), share, 0.22 * chart.seatSize, "soft");
+      const progress = clamp((clock - start) / FALL_SECONDS, 0, 1);
+      const fraction = interpolate(1, landingHeight(reader), progress ** 2);
+      chart.dot(chart.columnTime(reader.column), fraction, 0.22 * chart.seatSize, "soft");
     }
   }
 
@@ -95,22 +95,22 @@ class Rain {
     if (drawing) chart.line(drawing);
     if (revealedSeconds >= MINUTE)
       chart.tag("truth", chart.x(54), chart.y(shareOfDogs(54, MINUTE)));
-    if (friend) nameLine(chart, friend, "friend", { from: 75, to: 100 });
-    if (drawing) nameLine(chart, drawing, "you", { from: 12, to: 40 });
+    if (friend) labelCurve(chart, friend, "friend", { from: 75, to: 100 });
+    if (drawing) labelCurve(chart, drawing, "you", { from: 12, to: 40 });
   }
 }
 
-/** Few at first, so that the player can follow single readers. */
+/** Counts the readers released by `clock`. A quadratic ramp makes the first few easy to follow. */
 function readersStartedBy(clock) {
   return Math.floor(READERS * clamp(clock / SHOWER_SECONDS, 0, 1) ** 2);
 }
 
-/** Readers land on the drawing, and move to their seats from there. */
-function landingShare(reader) {
+/** Returns the height at which `reader` lands on the player's curve before moving to its seat. */
+function landingHeight(reader) {
   return player.drawing ? player.drawing[Math.round(reader.time)] : 0.5;
 }
 
-function showPoints() {
+function showScore() {
   const { drawing, friend } = player;
   const next = nextButton("Why the cats?", "why");
   if (!drawing) {
@@ -125,8 +125,8 @@ function showPoints() {
   offer(next, quietButton("send", "Share", sendDrawing));
 }
 
-/** Puts a name on a drawing, where that is farthest from the true line. */
-function nameLine(chart, drawing, name, { from, to }) {
+/** Labels a drawing where it is farthest from the true curve between `from` and `to` seconds. */
+function labelCurve(chart, drawing, name, { from, to }) {
   const errors = eachSecond((time) => drawing[time] - shareOfDogs(time, MINUTE));
   let farthest = from;
   for (let time = from; time <= to; time += 1) {

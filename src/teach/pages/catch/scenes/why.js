@@ -1,4 +1,4 @@
-// The map rewinds to the moment at which a city stored its cat.
+// Explains a stale read by rewinding the map to the moment the city cached the cat.
 
 import { byId, h } from "../../common/dom.js";
 import { askParis, map, markCities, showWorld } from "../map.js";
@@ -6,13 +6,13 @@ import { animate, glide, pause } from "../motion.js";
 import { lead, nextButton, offer, player, say } from "../stage.js";
 import { CACHES, MINUTE, PARIS, TOKYO, answerAt, cityName, secondsLeft } from "../trial.js";
 
-/** Seconds after the change: the map has both cats and dogs. */
-const LATER = 20;
+/** The scene's start time, in seconds after the write. Some caches are still stale. */
+const SNAPSHOT_TIME = 20;
 
-/** Less than the time between two reads, in seconds. */
-const INSTANT = 0.001;
+/** A time step smaller than the gap between reads, in seconds. */
+const EPSILON_SECONDS = 0.001;
 
-/** The time of the trial that the map shows. */
+/** A playhead into the trial. Moving it redraws the map. */
 class MapClock {
   constructor(time) {
     this.set(time);
@@ -29,28 +29,28 @@ class MapClock {
 }
 
 export function playWhy() {
-  const clock = new MapClock(LATER);
-  // The trial has only this time to live.
+  const clock = new MapClock(SNAPSHOT_TIME);
+  // The recorded trial uses a one-minute TTL, regardless of the slider.
   const reminder = player.ttl === MINUTE ? "" : "Cities remember for a minute again. ";
-  say(`${LATER} seconds later.`, `${reminder}Tap any cat.`);
+  say(`${SNAPSHOT_TIME} seconds later.`, `${reminder}Tap any cat.`);
   lead(map.cities[TOKYO]);
 
   map.onCity = (city) => {
-    if (city !== PARIS && answerAt(city, LATER).picture === "cat") {
+    if (city !== PARIS && answerAt(city, SNAPSHOT_TIME).picture === "cat") {
       explainCat(city, clock);
       return;
     }
-    // The player may have turned the clock back.
-    clock.set(LATER);
+    // Reset the clock in case the player rewound it.
+    clock.set(SNAPSHOT_TIME);
     markCities("named", [city]);
-    say(`After ${LATER} seconds, ${cityName(city)} has the dog.`, "Tap a cat.");
+    say(`After ${SNAPSHOT_TIME} seconds, ${cityName(city)} has the dog.`, "Tap a cat.");
   };
 }
 
 async function explainCat(city, clock) {
   const headline = `Why ${cityName(city)}?`;
-  const moments = momentsOfCat(city);
-  const [stored, changed, later] = moments;
+  const events = staleReadTimeline(city);
+  const [cacheFill, write, staleRead] = events;
 
   const story = h("ol", { class: "story", "aria-live": "polite" });
   byId("extra").replaceChildren(story);
@@ -61,33 +61,33 @@ async function explainCat(city, clock) {
   markCities("dim", others);
 
   await animate(async () => {
-    await clock.moveTo(stored.time - INSTANT, 1.3);
-    story.append(momentItem(stored, clock));
+    await clock.moveTo(cacheFill.time - EPSILON_SECONDS, 1.3);
+    story.append(timelineItem(cacheFill, clock));
     await askParis(city, "cat", 1.6);
-    clock.set(stored.time);
+    clock.set(cacheFill.time);
     await pause(0.9);
 
-    await clock.moveTo(changed.time, 0.7);
-    story.append(momentItem(changed, clock));
+    await clock.moveTo(write.time, 0.7);
+    story.append(timelineItem(write, clock));
     await pause(1.7);
 
-    await clock.moveTo(later.time, 0.9);
-    story.append(momentItem(later, clock));
+    await clock.moveTo(staleRead.time, 0.9);
+    story.append(timelineItem(staleRead, clock));
   });
 
   markCities("dim", []);
-  for (const moment of story.querySelectorAll("button")) moment.disabled = false;
+  for (const entry of story.querySelectorAll("button")) entry.disabled = false;
   say(headline, "The copies have different ages. A ring shows the time left.");
   offer(nextButton("Make it faster", "keep"));
   lead(byId("next"));
 }
 
-/** The life of the cat that a city has at `LATER`. */
-function momentsOfCat(city) {
+/** Returns the events behind `city`'s stale read: the cache fill, the write, and the read. */
+function staleReadTimeline(city) {
   const name = cityName(city);
-  const answer = answerAt(city, LATER);
-  const { storedAt } = answer.copy;
-  const left = Math.round(secondsLeft(answer, LATER));
+  const response = answerAt(city, SNAPSHOT_TIME);
+  const { storedAt } = response.copy;
+  const remainingTtl = Math.round(secondsLeft(response, SNAPSHOT_TIME));
 
   return [
     {
@@ -97,16 +97,16 @@ function momentsOfCat(city) {
     },
     { time: 0, when: "0 s", what: `You change. ${name} gets no message.` },
     {
-      time: LATER,
-      when: `+${LATER} s`,
-      what: `${name} still remembers the cat, for ${left}\u00a0s more.`,
+      time: SNAPSHOT_TIME,
+      when: `+${SNAPSHOT_TIME} s`,
+      what: `${name} still remembers the cat, for ${remainingTtl}\u00a0s more.`,
     },
   ];
 }
 
-/** After the story, a tap on a moment returns to it. */
-function momentItem({ time, when, what }, clock) {
+/** Renders a timeline entry that seeks to its event. It stays disabled until the replay ends. */
+function timelineItem({ time, when, what }, clock) {
   const onclick = () => animate(() => clock.moveTo(time, 0.8));
-  const moment = h("button", { disabled: true, onclick }, h("b", {}, when), h("span", {}, what));
-  return h("li", {}, moment);
+  const entry = h("button", { disabled: true, onclick }, h("b", {}, when), h("span", {}, what));
+  return h("li", {}, entry);
 }

@@ -1,13 +1,13 @@
-// A Worker with sign-in, sign-out, and a notice for all users.
+// An example Worker with sign-in, sign-out, and a site-wide notice.
 
-/** `sessionsOf(env)` gives the place where sessions are kept: `{ get, put, delete }`. */
-export const createApp = (sessionsOf) => ({
+/** Creates the Worker. `getSessions(env)` returns the session store: `{ get, put, delete }`. */
+export const createApp = (getSessions) => ({
   async fetch(request, env) {
-    const sessions = sessionsOf(env);
+    const sessions = getSessions(env);
     const token = request.headers.get("Authorization")?.replace("Bearer ", "");
     switch (`${request.method} ${new URL(request.url).pathname}`) {
       case "POST /sign-in": {
-        // A real application checks a password here.
+        // A real application would check a password here.
         const token = crypto.randomUUID();
         await sessions.put(`session:${token}`, await request.text());
         return Response.json({ token });

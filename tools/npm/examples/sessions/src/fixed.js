@@ -1,5 +1,5 @@
-// The version without the bug: each session is a Durable Object, which is never stale. The notice
-// stays in KV, because an old notice does no harm.
+// The fixed Worker stores each session in a Durable Object, which is strongly consistent. The
+// notice stays in KV, since a stale notice is harmless.
 import { DurableObject } from "cloudflare:workers";
 import { createApp } from "./app.js";
 

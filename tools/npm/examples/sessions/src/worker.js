@@ -1,5 +1,5 @@
-// The version with the bug: sessions are in KV, so a city that has cached one accepts it after the
-// sign-out.
+// The buggy Worker stores sessions in KV, so a location that cached a session keeps accepting it
+// after the user signs out.
 import { createApp } from "./app.js";
 
 export default createApp((env) => env.SESSIONS);
