@@ -50,9 +50,14 @@ impl PopularitySpec {
             PopularitySpec::Zipf(exponent) => KeyDistribution::Zipf(checked_zipf(count, exponent)?),
             PopularitySpec::HotSpot { keys, operations } => {
                 let hot_keys = (keys.as_f64() * f64::from(count)).round() as u32;
+                let hot_keys = hot_keys.clamp(1, count);
                 KeyDistribution::HotSpot {
-                    hot_keys: hot_keys.clamp(1, count),
-                    hot_share: operations.as_f64(),
+                    hot_keys,
+                    hot_share: if hot_keys == count {
+                        1.0
+                    } else {
+                        operations.as_f64()
+                    },
                 }
             }
             PopularitySpec::Latest { zipf, every } => {
@@ -172,9 +177,7 @@ impl Popularity {
                 hot_keys,
                 hot_share,
             } => {
-                if hot_keys == self.count {
-                    1.0 / f64::from(self.count)
-                } else if key.0 < hot_keys {
+                if key.0 < hot_keys {
                     hot_share / f64::from(hot_keys)
                 } else {
                     (1.0 - hot_share) / f64::from(self.count - hot_keys)
@@ -285,7 +288,6 @@ impl Popularity {
                 hot_share,
             } => {
                 let hot_keys = f64::from(hot_keys);
-                let hot_share = if hot_keys == count { 1.0 } else { hot_share };
 
                 let part_of_hot = (hottest / hot_keys).min(1.0);
                 let part_of_cold = if hottest > hot_keys {

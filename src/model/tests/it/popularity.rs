@@ -1,6 +1,6 @@
 //! Keys are drawn with the popularity that scenarios name.
 
-use edgelag_base::{RngStream, Time};
+use edgelag_base::{Duration, Probability, RngStream, Time};
 use edgelag_model::workload::PopularitySpec;
 
 /// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s).
@@ -40,4 +40,18 @@ fn keys_follow_the_law_of_zipf() {
             "{count} keys, s = {exponent}: {chi_square} for {freedom}"
         );
     }
+}
+
+#[test]
+fn hot_spot_covering_all_keys_is_uniform() {
+    let distinct = |spec: PopularitySpec| {
+        spec.for_key_count(100)
+            .unwrap()
+            .expected_distinct(50.0, Duration::ZERO)
+    };
+    let hot_spot = PopularitySpec::HotSpot {
+        keys: Probability::ONE,
+        operations: Probability::ZERO,
+    };
+    assert_eq!(distinct(hot_spot), distinct(PopularitySpec::Uniform));
 }
