@@ -336,11 +336,11 @@ impl NumberRange {
         let mut numbers = vec![self.from];
         for step in 1..intervals {
             let exact = self.interpolate(step as f64 / intervals as f64);
-            let mut rounded = round_to_digits(exact, digits);
-            if self.notation == Notation::Integer {
-                rounded = rounded.round();
-            }
-            numbers.push(rounded);
+            numbers.push(match (&self.notation, &self.scale) {
+                (Notation::Integer, RangeScale::Linear) => exact.round(),
+                (Notation::Integer, _) => round_to_digits(exact, digits).round(),
+                _ => round_to_digits(exact, digits),
+            });
         }
         numbers.push(self.to);
         numbers
@@ -386,6 +386,14 @@ mod tests {
         let mut errors: Vec<Diagnostic> = read(range).unwrap_err().into_iter().collect();
         assert_eq!(errors.len(), 1, "{errors:?}");
         errors.remove(0)
+    }
+
+    #[test]
+    fn even_integer_steps_are_exact() {
+        assert_eq!(
+            expand("{ from = 1024, to = 3072, steps = 3 }"),
+            "1024 2048 3072"
+        );
     }
 
     /// Calculated by hand: 10 · 100^(k/6) is 10, 21.54, 46.42, 100, 215.4, 464.2, 1000.
