@@ -117,6 +117,14 @@ impl SubjectText<'_> {
     fn find_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
         let metric = self.metric;
         if let Some(label) = &self.labels.tier {
+            if self.labels.op.is_some()
+                || self
+                    .prefix
+                    .is_some_and(|prefix| !prefix.includes(OpLabel::Op(OpKind::Read)))
+            {
+                let message = "`tier` can't be combined with an operation";
+                return Err(ThresholdError::new(label.value_range.clone(), message));
+            }
             return tier_in_label(label, metric).map(Some);
         }
 

@@ -252,3 +252,14 @@ fn a_scenario_has_one_objective_with_one_metric() {
         assert!(said.contains(expected), "{said}");
     }
 }
+
+#[test]
+fn tier_label_rejects_operation() {
+    for metric in [
+        r#"hit_ratio{tier="edge", op="bogus"}"#,
+        r#"write.hit_ratio{tier="edge"}"#,
+    ] {
+        let message = error(&requiring(&[&format!("{metric} > 50%")], EXACT));
+        assert!(message.contains("can't be combined"), "{message}");
+    }
+}
