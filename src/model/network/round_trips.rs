@@ -373,10 +373,13 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
 
 /// Whether the first two titles are like `Region A` and `Region B`, and more columns follow.
 fn begins_with_pair(titles: &[ColumnTitle]) -> bool {
-    let [first, second, _, ..] = titles else {
+    let [first, second, third, ..] = titles else {
         return false;
     };
-    first.words.len() > 1 && first.words.first() == second.words.first()
+    let has_same_prefix = |other: &ColumnTitle| other.words.first() == first.words.first();
+    first.words.len() > 1
+        && has_same_prefix(second)
+        && (third.names_a_time() || !has_same_prefix(third))
 }
 
 /// Whether the titles after the first one can be the names of at least two locations.
@@ -528,6 +531,12 @@ mod tests {
             message("rtt_ms,from,to\n5,FRA,SIN\n7,FRA\n"),
             "line 3: the row ends before the column `to`"
         );
+    }
+
+    #[test]
+    fn matrix_corner_may_share_prefix_with_locations() {
+        let table = "AWS region,aws:us-east-1,aws:eu-west-1\naws:us-east-1,,68\n";
+        assert_eq!(parse_measured_pairs(table.as_bytes()).unwrap().len(), 1);
     }
 
     /// Each table says that the round trip takes 80 ms.
