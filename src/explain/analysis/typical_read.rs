@@ -237,7 +237,7 @@ fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 
     let mut reads_of_all_keys = 0.0;
     for (&location, served) in spec.visibility.readers.iter().zip(&write.since) {
         let delay = served.since(write.committed);
-        reads_of_all_keys += case.reads_at(location) * delay.as_secs_f64();
+        reads_of_all_keys += case.reads_at(namespace, location) * delay.as_secs_f64();
     }
 
     let popularity = spec.catalog.popularity();

@@ -261,10 +261,9 @@ impl Case {
         usual_per_second * times.end.since(times.start).as_secs_f64() + added_by_peaks
     }
 
-    /// Mean reads per second that start at a location, over all populations.
-    pub fn reads_at(&self, location: LocationIx) -> f64 {
-        self.populations
-            .iter()
+    /// Returns a namespace's mean reads per second at one location.
+    pub fn reads_at(&self, namespace: NamespaceIx, location: LocationIx) -> f64 {
+        self.clients(namespace)
             .flat_map(|population| &population.streams)
             .filter(|stream| stream.location == location)
             .map(Stream::reads_per_second)

@@ -99,3 +99,19 @@ fn traffic_can_be_swept() {
         assert_near(case.populations[0].operations_per_second(), rate);
     }
 }
+
+#[test]
+fn location_read_rate_is_per_namespace() {
+    let scenario = edgelag_test_support::lab::load(
+        "namespace.a = { keys = 10, replicas = ['FRA'] }
+         namespace.b = { keys = 10, replicas = ['FRA'] }
+         client.a = { namespace = 'a', at = 'FRA', reads = '2/s' }
+         client.b = { namespace = 'b', at = 'FRA', reads = '64/s' }",
+    );
+    let case = &scenario.cases[0];
+    let clients = &case.populations[0];
+    assert_eq!(
+        case.reads_at(clients.namespace, clients.streams[0].location),
+        2.0
+    );
+}
