@@ -25,7 +25,10 @@ pub(super) fn resolve_change_stream(
     let source = find_namespace(&spec.namespace, file, errors)?;
     if original_source(file, source).is_none() {
         errors.push(Diagnostic::new_with_help(
-            format!("`{}` is its own source", file.namespace_name(receiver)),
+            format!(
+                "the sources of `{}` form a cycle",
+                file.namespace_name(receiver)
+            ),
             spec.namespace.span(),
             "name a namespace that clients write to",
         ));

@@ -254,7 +254,7 @@ pub(crate) fn limiting_upper_ttls(
 
     let mut warnings = Vec::new();
     for (name, ttls) in by_namespace {
-        let cache = format!("namespace.{name}.cache");
+        let cache = format!("namespace.{}.cache", quoted(name));
         let (upper_ttl, advice) = if let Some(&ttl) = left_by_preset.get(name) {
             (ttl, format!("shorten `{cache}.upper.ttl` too"))
         } else if let Some(ttl) = fixed_upper_ttl(&ttls) {
