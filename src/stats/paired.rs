@@ -88,7 +88,8 @@ fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) ->
         (&b.deviations, &a.deviations)
     };
     let analyses = InterimAnalyses::new(a.analyses.count().max(b.analyses.count()));
-    let t = student_t(fewer.len(), analyses.adjust(confidence))?;
+    let nonempty = |side: &TrialVariation| side.deviations.len().saturating_sub(side.empty_trials);
+    let t = student_t(nonempty(a).min(nonempty(b)), analyses.adjust(confidence))?;
 
     let paired_share = fewer.len() as f64 / more.len() as f64;
     let pairs = fewer.iter().zip(more).map(|(x, y)| x - paired_share * y);
@@ -125,6 +126,15 @@ mod tests {
     /// No event in 20 chances over two trials.
     fn never() -> SampledEstimate {
         sampled_share(&[(0_u64, 10), (0, 10)], 20).unwrap()
+    }
+
+    #[test]
+    fn empty_trials_add_no_degrees_of_freedom() {
+        let one_value = |value| sampled_ratio(&[(value, 1), (0.0, 0), (0.0, 0)]).unwrap();
+        assert_eq!(
+            difference(&one_value(1.0), &one_value(2.0), MayDiffer).interval,
+            None
+        );
     }
 
     /// By hand: differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711; with
