@@ -19,8 +19,6 @@ pub(crate) struct QuantileInterval {
     trials: usize,
     /// The lower and the upper end for each of [`WIDENINGS`].
     ends: [(f64, f64); WIDENINGS.len()],
-    /// The ends that remain with infinitely many trials: those of the quantile's bucket.
-    narrowest: (f64, f64),
 }
 
 impl QuantileInterval {
@@ -34,7 +32,6 @@ impl QuantileInterval {
         QuantileInterval {
             trials,
             ends: WIDENINGS.map(|widening| find_ends(distribution, share, widening * margin)),
-            narrowest: find_ends(distribution, share, 0.0),
         }
     }
 
@@ -53,7 +50,7 @@ impl QuantileInterval {
 
     /// Converts to a unit that is `size` times as large.
     pub(crate) fn convert_to_unit(&mut self, size: f64) {
-        for (low, high) in self.ends.iter_mut().chain([&mut self.narrowest]) {
+        for (low, high) in &mut self.ends {
             *low /= size;
             *high /= size;
         }
